@@ -1,14 +1,13 @@
 //! What a scenario is.
 
 use crate::context::ScenarioContext;
-use async_trait::async_trait;
+use futures::future::BoxFuture;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::{CheckResult, Error, Info};
 use serde_json::Value;
 
 /// One experiment, generic over contracts: it knows no system by name.
-#[async_trait]
-pub trait Scenario: Send + Sync {
+pub trait Scenario: RunBoxed + Send + Sync {
     fn info(&self) -> Info;
 
     /// Whether the deployment has what this is about.
@@ -47,5 +46,21 @@ pub trait Scenario: Send + Sync {
     ///
     /// # Errors
     /// What keeps it from being judged. A broken promise is no error but a result.
-    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error>;
+    fn run(&self, ctx: &ScenarioContext) -> impl Future<Output = Result<(), Error>> + Send
+    where
+        Self: Sized;
+}
+
+/// [`Scenario::run`] for trait objects; every scenario has it.
+///
+/// `#[async_trait]` would do the same, but its lifetime bounds keep the compiler from remembering which types are `Send`
+/// (rust-lang/rust#87012), which doubles the time in which scenarios are compiled.
+pub trait RunBoxed {
+    fn run_boxed<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>>;
+}
+
+impl<S: Scenario> RunBoxed for S {
+    fn run_boxed<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> {
+        Box::pin(self.run(ctx))
+    }
 }

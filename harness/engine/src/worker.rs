@@ -366,7 +366,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
         own.steady_state(STEADY_BETWEEN).await.map_err(|t| t.doing("the system was not in order before the fault"))?;
         own.find_ways_in().await?;
         own.begin();
-        let ended = scenario.run(&own).await;
+        let ended = scenario.run_boxed(&own).await;
         own.check_undisturbed().await;
         own.check_memory();
         own.tell_of_bystanders();

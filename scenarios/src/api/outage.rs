@@ -2,7 +2,6 @@
 //! have missed. It needs no contract.
 
 use crate::workload::{checks, now_us, start_asking};
-use async_trait::async_trait;
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
@@ -28,7 +27,6 @@ const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 pub struct ApiServerOutage;
 
-#[async_trait]
 impl Scenario for ApiServerOutage {
     fn info(&self) -> Info {
         Info {

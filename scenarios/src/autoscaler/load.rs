@@ -2,7 +2,6 @@
 //! add pods up to its maximum, and all of them have to become ready: then quotas, nodes and rules of placement have room.
 
 use super::target::{Target, has_autoscaler, micros, targets, timed_out};
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::startup::{Existing, Problem, Workload, problems};
@@ -31,7 +30,6 @@ const TIMES: u32 = 20;
 
 pub struct AutoscalerLoad;
 
-#[async_trait]
 impl Scenario for AutoscalerLoad {
     fn info(&self) -> Info {
         Info {

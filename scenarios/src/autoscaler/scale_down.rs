@@ -3,7 +3,6 @@
 
 use super::target::{Target, has_autoscaler, micros, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
-use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::startup::Workload;
@@ -33,7 +32,6 @@ const LONGEST: Duration = Duration::from_secs(1500);
 
 pub struct AutoscalerScaleDown;
 
-#[async_trait]
 impl Scenario for AutoscalerScaleDown {
     fn info(&self) -> Info {
         Info {

@@ -88,7 +88,6 @@ fn is_etcd(kind: &StoreKind) -> bool {
     *kind == StoreKind::Etcd
 }
 
-#[async_trait]
 impl Scenario for BackupEtcd {
     fn info(&self) -> Info {
         Info {

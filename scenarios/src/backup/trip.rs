@@ -9,7 +9,6 @@ use super::redis::RedisDataset;
 use super::take::{self, Target};
 use crate::workload::Client;
 use crate::workload::tool::Tool;
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::duration::HumanDuration;
@@ -26,7 +25,6 @@ pub fn is_redis(kind: &StoreKind) -> bool {
     matches!(kind, StoreKind::RedisCluster { .. })
 }
 
-#[async_trait]
 impl Scenario for BackupRedis {
     fn info(&self) -> Info {
         Info {
@@ -61,7 +59,6 @@ pub fn is_nats(kind: &StoreKind) -> bool {
     matches!(kind, StoreKind::NatsJetstream { .. })
 }
 
-#[async_trait]
 impl Scenario for BackupNats {
     fn info(&self) -> Info {
         Info {

@@ -1,6 +1,5 @@
 //! `deployment.conformance`: the manifests are compared with everything that the contract says of them. It needs no cluster.
 
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
@@ -10,7 +9,6 @@ use serde_json::Value;
 
 pub struct Conformance;
 
-#[async_trait]
 impl Scenario for Conformance {
     fn info(&self) -> Info {
         Info {

@@ -1,6 +1,5 @@
 //! `deployment.manifests`: mistakes in the manifests that show without a cluster. It needs no contract.
 
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
@@ -15,7 +14,6 @@ use std::collections::BTreeMap;
 
 pub struct Manifests;
 
-#[async_trait]
 impl Scenario for Manifests {
     fn info(&self) -> Info {
         Info {

@@ -5,7 +5,6 @@
 
 use crate::running::{self, Instance, Running};
 use crate::workload::ask_once;
-use async_trait::async_trait;
 use gauntlet_cluster::ready::{self, is_ready};
 use gauntlet_cluster::startup::{
     Existing, Problem, Workload, late_policies, may_be_too_early, met_delays, problems, unready,
@@ -50,7 +49,6 @@ const LONGEST: Duration = Duration::from_secs(60);
 
 pub struct Ready;
 
-#[async_trait]
 impl Scenario for Ready {
     fn info(&self) -> Info {
         Info {

@@ -2,7 +2,6 @@
 
 use super::empty_node;
 use crate::workload::{Writers, checks, now_us, start_asking};
-use async_trait::async_trait;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
 use gauntlet_core::checkers::TimeWindow;
@@ -22,7 +21,6 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct DrainNodes;
 
-#[async_trait]
 impl Scenario for DrainNodes {
     fn info(&self) -> Info {
         Info {

@@ -6,7 +6,6 @@ use super::{attempt, empty_node};
 use crate::workload::checks::{Allowance, Served, acknowledged_data, served};
 use crate::workload::fleet::Histories;
 use crate::workload::{Client, Load, now_us, start_load};
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_chaos::cordon::Cordon;
 use gauntlet_cluster::nodes;
@@ -32,7 +31,6 @@ const AT_WORK: u64 = 30;
 
 const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
-#[async_trait]
 impl Scenario for DrainQuorum {
     fn info(&self) -> Info {
         Info {

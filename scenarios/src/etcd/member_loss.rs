@@ -8,7 +8,6 @@ use crate::nats::quorum_loss::{await_restart, victims};
 use crate::running;
 use crate::workload::checks::{self, Served};
 use crate::workload::{Client, Fleet, Histories, Load, now_us, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready;
 use gauntlet_core::checkers::TimeWindow;
@@ -93,7 +92,6 @@ impl<'a> Etcd<'a> {
 
 pub struct MemberLoss;
 
-#[async_trait]
 impl Scenario for MemberLoss {
     fn info(&self) -> Info {
         Info {

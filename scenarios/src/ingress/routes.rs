@@ -5,7 +5,6 @@ use super::nginx::configuration;
 use super::proxy::{Answer, Proxy};
 use super::table::{Route, routes};
 use super::{affinity, credentials, settings, traefik};
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
@@ -29,7 +28,6 @@ const SILENCE_BEGINS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct IngressRoutes;
 
-#[async_trait]
 impl Scenario for IngressRoutes {
     fn info(&self) -> Info {
         Info {

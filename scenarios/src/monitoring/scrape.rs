@@ -7,7 +7,6 @@ use super::targets::{Live, evaluated_often, rules, targets};
 use super::waits;
 use crate::workload::guest::Place;
 use crate::workload::{Load, start_load};
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::policy::Monitoring;
@@ -33,7 +32,6 @@ const SEEN_WITHIN: Duration = Duration::from_secs(45);
 
 pub struct MonitoringScrape;
 
-#[async_trait]
 impl Scenario for MonitoringScrape {
     fn info(&self) -> Info {
         Info {

@@ -9,7 +9,6 @@ use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
 use crate::workload::checks::{Served, messages, served};
 use crate::workload::fleet::Histories;
 use crate::workload::{Fleet, Load, now_us, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::traffic::CutTraffic;
 use gauntlet_cluster::traffic::Party;
 use gauntlet_core::checkers::TimeWindow;
@@ -28,7 +27,6 @@ pub struct Partition;
 /// A client at each server that knows no other, and those that know all. Each reads the whole stream back in the end.
 const PINNED: Load = Load { pinned: true, pause_ms: 100, ..LOAD };
 
-#[async_trait]
 impl Scenario for Partition {
     fn info(&self) -> Info {
         Info {

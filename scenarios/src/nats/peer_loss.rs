@@ -7,7 +7,6 @@ use super::members::Members;
 use super::peers::Answer;
 use super::{AT_WORK, JetStream, LOAD};
 use crate::workload::{Fleet, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -18,7 +17,6 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 
 pub struct PeerLoss;
 
-#[async_trait]
 impl Scenario for PeerLoss {
     fn info(&self) -> Info {
         Info {

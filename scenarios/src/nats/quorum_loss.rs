@@ -8,7 +8,6 @@ use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
 use crate::running::{self, Running};
 use crate::workload::fleet::Histories;
 use crate::workload::{self, now_us, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -21,7 +20,6 @@ use std::time::Duration;
 
 pub struct QuorumLoss;
 
-#[async_trait]
 impl Scenario for QuorumLoss {
     fn info(&self) -> Info {
         Info {

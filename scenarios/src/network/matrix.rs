@@ -10,7 +10,6 @@ use super::questions::{Questions, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
 use crate::workload::fleet;
-use async_trait::async_trait;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
 use gauntlet_core::checks::CheckInput;
@@ -47,7 +46,6 @@ fn network<'a>(deployment: Deployment<'a>) -> Option<&'a Network> {
     here.then_some(network)
 }
 
-#[async_trait]
 impl Scenario for NetworkMatrix {
     fn info(&self) -> Info {
         Info {

@@ -2,7 +2,6 @@
 //! cluster has noticed, and comes back. They need no contract.
 
 use super::outage::{hardest, lose};
-use async_trait::async_trait;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -46,7 +45,6 @@ pub static ISOLATION: NodeLoss = NodeLoss {
     cluster: OWN,
 };
 
-#[async_trait]
 impl Scenario for NodeLoss {
     fn info(&self) -> Info {
         Info {

@@ -8,7 +8,6 @@ use crate::volumes::own::OwnVolumes;
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::writers::allowed;
 use crate::workload::{Client, Histories, Writers, now_us};
-use async_trait::async_trait;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
@@ -56,7 +55,6 @@ const TOLD_WITHIN: Duration = Duration::from_secs(90);
 
 pub struct StorePowerLoss;
 
-#[async_trait]
 impl Scenario for StorePowerLoss {
     fn info(&self) -> Info {
         Info {

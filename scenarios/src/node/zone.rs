@@ -2,7 +2,6 @@
 //! contract.
 
 use super::outage::{hardest, lose};
-use async_trait::async_trait;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::lost::{ZONE, zones};
 use gauntlet_cluster::startup::Workload;
@@ -18,7 +17,6 @@ use std::sync::Arc;
 
 pub struct ZoneLoss;
 
-#[async_trait]
 impl Scenario for ZoneLoss {
     fn info(&self) -> Info {
         Info {

@@ -3,7 +3,6 @@
 
 use crate::workload::Client;
 use crate::workload::tool::Tool;
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
@@ -27,7 +26,6 @@ fn subjects(
     counted.filter(|(_, store)| matches!(store.kind, StoreKind::Postgres { .. }))
 }
 
-#[async_trait]
 impl Scenario for Connections {
     fn info(&self) -> Info {
         Info {

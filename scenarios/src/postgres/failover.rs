@@ -6,7 +6,6 @@ use super::members::{Answers, Members};
 use super::roles::{self, Disorder, State};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Fleet, Load, now_us, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_core::checkers::TimeWindow;
@@ -99,7 +98,6 @@ fn terms(deployment: Deployment<'_>) -> Option<Terms<'_>> {
     })
 }
 
-#[async_trait]
 impl Scenario for Failover {
     fn info(&self) -> Info {
         Info {

@@ -3,7 +3,6 @@
 
 use crate::workload::checks::{self, Served};
 use crate::workload::{Load, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checkers::TimeWindow;
@@ -23,7 +22,6 @@ fn subject(deployment: Deployment<'_>) -> Option<&Store> {
     deployment.stores().find(|store| matches!(store.kind, StoreKind::Postgres { .. }))
 }
 
-#[async_trait]
 impl Scenario for Restart {
     fn info(&self) -> Info {
         Info {

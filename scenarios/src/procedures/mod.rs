@@ -11,7 +11,6 @@ mod groups;
 mod manifests;
 
 use crate::workload::{checks, start_asking};
-use async_trait::async_trait;
 use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -32,7 +31,6 @@ const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 pub struct ProceduresPrinted;
 
-#[async_trait]
 impl Scenario for ProceduresPrinted {
     fn info(&self) -> Info {
         Info {

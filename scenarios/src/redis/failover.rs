@@ -7,7 +7,6 @@ use super::settings;
 use super::topology::{self, Node, Topology};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Load, now_us, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -32,7 +31,6 @@ fn subject(deployment: Deployment<'_>) -> Option<(&Store, &Objective)> {
     clusters.filter_map(|store| Some((store, deployment.failover(&store.name.value)?))).next()
 }
 
-#[async_trait]
 impl Scenario for Failover {
     fn info(&self) -> Info {
         Info {

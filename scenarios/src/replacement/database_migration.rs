@@ -3,7 +3,6 @@
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Writers, checks, start_asking};
-use async_trait::async_trait;
 use gauntlet_chaos::database_migration::{DatabaseMigration, End, InterruptedMigration};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
@@ -21,7 +20,6 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseMigration;
 
-#[async_trait]
 impl Scenario for ReleaseMigration {
     fn info(&self) -> Info {
         Info {

@@ -2,7 +2,6 @@
 
 use super::{Replacement, has_lasting_pods};
 use crate::workload::checks;
-use async_trait::async_trait;
 use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
@@ -18,7 +17,6 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct PodKill;
 
-#[async_trait]
 impl Scenario for PodKill {
     fn info(&self) -> Info {
         Info {

@@ -34,7 +34,6 @@ const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
 pub struct ReleaseMigrate;
 
-#[async_trait]
 impl Scenario for ReleaseMigrate {
     fn info(&self) -> Info {
         Info {

@@ -2,7 +2,6 @@
 
 use super::{Replacement, has_lasting_pods};
 use crate::workload::checks;
-use async_trait::async_trait;
 use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -20,7 +19,6 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseRestart;
 
-#[async_trait]
 impl Scenario for ReleaseRestart {
     fn info(&self) -> Info {
         Info {

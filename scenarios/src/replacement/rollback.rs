@@ -2,7 +2,6 @@
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Writers, checks, now_us, start_asking};
-use async_trait::async_trait;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_core::checkers::TimeWindow;
@@ -23,7 +22,6 @@ const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseRollback;
 
-#[async_trait]
 impl Scenario for ReleaseRollback {
     fn info(&self) -> Info {
         Info {

@@ -2,7 +2,6 @@
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Client, Writers, checks, pods, start_asking};
-use async_trait::async_trait;
 use gauntlet_chaos::upgrade::Upgrade;
 use gauntlet_cluster::apply;
 use gauntlet_cluster::ready::is_ready;
@@ -32,7 +31,6 @@ const KEPT: &str = "/metadata/annotations/helm.sh~1resource-policy";
 
 pub struct ReleaseUpgrade;
 
-#[async_trait]
 impl Scenario for ReleaseUpgrade {
     fn info(&self) -> Info {
         Info {

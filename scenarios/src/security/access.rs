@@ -2,7 +2,6 @@
 //!
 //! A Role and its binding may be as documented while another binding, of the account or of a group that it is in, gives more.
 
-use async_trait::async_trait;
 use gauntlet_cluster::reviews::{self, User};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::access::AccountAccess;
@@ -23,7 +22,6 @@ const OF_CLUSTER: &str = "kube-system";
 
 pub struct SecurityAccess;
 
-#[async_trait]
 impl Scenario for SecurityAccess {
     fn info(&self) -> Info {
         Info {

@@ -4,7 +4,6 @@
 //!
 //! Manifests only ask for that, and what they ask for in one place they may take back in another.
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::view::Snapshot;
@@ -53,7 +52,6 @@ fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     promised.filter(|promised| confinement::is_restricted(promised.security)).collect()
 }
 
-#[async_trait]
 impl Scenario for SecurityPods {
     fn info(&self) -> Info {
         Info {

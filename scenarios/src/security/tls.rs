@@ -9,7 +9,6 @@
 mod judge;
 mod questions;
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::mutual_tls::{Attempt, Clients, Protocol, Reply};
@@ -60,7 +59,6 @@ fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
     promised.collect()
 }
 
-#[async_trait]
 impl Scenario for SecurityTls {
     fn info(&self) -> Info {
         Info {

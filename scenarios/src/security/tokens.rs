@@ -3,7 +3,6 @@
 //!
 //! The issuer is no part of the deployment, which has a key of the run in place of the issuer's: see [`tokens`].
 
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
@@ -30,7 +29,6 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 pub struct SecurityTokens;
 
-#[async_trait]
 impl Scenario for SecurityTokens {
     fn info(&self) -> Info {
         Info {

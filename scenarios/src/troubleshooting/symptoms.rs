@@ -4,7 +4,6 @@ use super::controller::Controller;
 use super::groups::groups;
 use super::look::{Look, restarted};
 use crate::node::hardest;
-use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_chaos::Fault;
 use gauntlet_chaos::mistake::{Mistake, Restarted};
@@ -32,7 +31,6 @@ const GOES_WITHIN: Duration = Duration::from_secs(90);
 
 pub struct TroubleshootingSymptoms;
 
-#[async_trait]
 impl Scenario for TroubleshootingSymptoms {
     fn info(&self) -> Info {
         Info {

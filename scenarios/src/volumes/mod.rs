@@ -11,7 +11,6 @@ pub(crate) mod own;
 mod retained;
 mod shared;
 
-use async_trait::async_trait;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::volumes::VolumePromise;
 use gauntlet_core::duration::HumanDuration;
@@ -29,7 +28,6 @@ use std::collections::BTreeMap;
 
 pub struct VolumesPromises;
 
-#[async_trait]
 impl Scenario for VolumesPromises {
     fn info(&self) -> Info {
         Info {

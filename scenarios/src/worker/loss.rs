@@ -2,7 +2,6 @@
 //! none may end twice or run again without need.
 
 use crate::workload::{Load, checks, start_load};
-use async_trait::async_trait;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checkers::TimeWindow;
@@ -28,7 +27,6 @@ fn subject(deployment: Deployment<'_>) -> Option<&Pipeline> {
     deployment.pipelines().find(|pipeline| !pipeline.workers.is_empty())
 }
 
-#[async_trait]
 impl Scenario for WorkerLoss {
     fn info(&self) -> Info {
         Info {

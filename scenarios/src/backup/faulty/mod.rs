@@ -18,7 +18,6 @@ use super::take::Target;
 use super::trip::{is_nats, is_redis};
 use crate::workload::Client;
 use crate::workload::tool::Tool;
-use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
@@ -31,7 +30,6 @@ use trial::{BackupTrial, Trial};
 
 pub struct BackupFaulty;
 
-#[async_trait]
 impl Scenario for BackupFaulty {
     fn info(&self) -> Info {
         Info {

@@ -13,7 +13,6 @@ use super::take::Target;
 use super::trip::there_and_back;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
-use async_trait::async_trait;
 use dataset::PostgresDataset;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -57,7 +56,6 @@ fn is_postgres(kind: &StoreKind) -> bool {
     matches!(kind, StoreKind::Postgres { .. })
 }
 
-#[async_trait]
 impl Scenario for BackupPostgres {
     fn info(&self) -> Info {
         Info {
