@@ -55,8 +55,8 @@ enum Command {
     },
     /// Tell Prometheus of a Redis server.
     RedisExporter(exporter::ExporterArgs),
-    /// Save, restore and look at JetStream streams.
-    Nats(nats_cli::NatsArgs),
+    /// The commands of `nats` that scripts use.
+    Nats(Box<nats_cli::NatsArgs>),
     /// Stay, so that probes can be run here.
     Idle(idle::IdleArgs),
     /// Write known data and tell what of it is there.
@@ -113,7 +113,7 @@ async fn run(command: Command) -> Result<ExitCode> {
             output::json(&postgres_connections::open(needed).await?).map(|()| ExitCode::SUCCESS)
         }
         Command::RedisExporter(args) => exporter::run(args).await.map(|()| ExitCode::SUCCESS),
-        Command::Nats(args) => nats_cli::run(args).await.map(|()| ExitCode::SUCCESS),
+        Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Dataset(command) => dataset::run(command).await.map(|()| ExitCode::SUCCESS),
         Command::Unsynced(args) => unsynced::run(args).await.map(|()| ExitCode::SUCCESS),

@@ -56,12 +56,20 @@ impl NatsSettings {
     /// # Errors
     /// Bad settings, or nobody there who answers.
     pub async fn connect(&self, name: &str) -> Result<Client> {
+        self.connect_with(name, ConnectOptions::new()).await
+    }
+
+    /// As [`Self::connect`], with the credentials that `login` has.
+    ///
+    /// # Errors
+    /// As there, or the server refuses them.
+    pub async fn connect_with(&self, name: &str, login: ConnectOptions) -> Result<Client> {
         let servers = self
             .servers
             .iter()
             .map(|server| server.parse::<ServerAddr>().with_context(|| format!("{server:?} is no NATS address")))
             .collect::<Result<Vec<_>>>()?;
-        let mut options = ConnectOptions::new()
+        let mut options = login
             .name(name)
             .connection_timeout(Duration::from_secs(5))
             .ping_interval(Duration::from_secs(2))

@@ -71,6 +71,50 @@ pub fn backup_of_a_stream_that_is_not_there_fails_and_says_so() {
     assert!(!path.join("backup.json").exists());
 }
 
+pub fn scripts_make_streams_consumers_and_buckets_and_use_them() {
+    require(&["nats-server"]);
+    let servers = Nats::single();
+    for (command, succeeds, says) in [
+        ("server check jetstream", true, "OK"),
+        ("stream add ORDERS --subjects orders.* --ack --max-msgs -1 --max-age 1h --no-deny-purge --defaults", true, ""),
+        ("stream edit ORDERS --max-bytes 1MB -f", true, r#""max_bytes": 1048576"#),
+        ("stream info ORDERS", true, r#""max_age": 3600000000000"#),
+        ("consumer add ORDERS NEW --pull --deliver all --defaults", true, ""),
+        ("request orders.new order-{{Count}} --count 2", true, r#""seq":2"#),
+        ("consumer next ORDERS NEW --count 2", true, "order-1\norder-2\n"),
+        ("consumer info ORDERS NEW", true, r#""num_ack_pending": 0"#),
+        ("consumer ls ORDERS", true, "NEW"),
+        ("stream purge ORDERS", false, "--force"),
+        ("kv add settings", true, ""),
+        ("kv put settings colour red", true, ""),
+        ("kv get settings colour --raw", true, "red\n"),
+        ("kv ls settings", true, "colour\n"),
+        ("kv del settings colour -f", true, ""),
+        ("kv get settings colour", false, "not found"),
+        ("request nobody hello", false, "no responders"),
+        ("bench orders.new", false, "--cluster kind"),
+    ] {
+        let output = nats(&servers, &command.split(' ').collect::<Vec<_>>());
+        assert_eq!(output.status.success(), succeeds, "{command}: {}", said(&output));
+        assert!(said(&output).contains(says), "{command}: {}", said(&output));
+    }
+}
+
+/// As the test of the NATS chart does.
+pub fn a_request_is_answered_through_a_context() {
+    require(&["nats-server"]);
+    let (servers, folder) = (Nats::single(), tempfile::tempdir().unwrap());
+    let env = vec![("XDG_CONFIG_HOME".to_owned(), folder.path().display().to_string())];
+    let nats = |args: &[String]| Command::new(PROGRAM).arg("nats").args(args).envs(env.clone()).output().unwrap();
+    assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
+    let reply = strings(&["nats", "--context=default", "reply", "--echo", "echo"]);
+    let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
+    await_that("an answer", Duration::from_secs(10), || {
+        let answer = said(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
+        if answer == "hi\n" { Ok(()) } else { Err(answer) }
+    });
+}
+
 pub fn exporter_tells_of_a_server_with_tls_and_of_its_death() {
     require(&["redis-server", "redis-cli"]);
     let mut redis = Cluster::start(3, 0, false);

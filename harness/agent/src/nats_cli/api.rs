@@ -1,0 +1,102 @@
+//! Requests to a NATS server and to the API of its JetStream, which takes and gives JSON.
+
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use async_nats::{Client, HeaderMap, Message, Request};
+use serde_json::{Map, Value, json};
+
+use crate::output;
+
+/// A connection, and how long each answer may take.
+pub(super) struct Api {
+    pub client: Client,
+    pub timeout: Duration,
+}
+
+impl Api {
+    pub async fn request(&self, subject: &str, headers: Option<HeaderMap>, body: Vec<u8>) -> Result<Message> {
+        let request = Request { headers, ..Request::new().payload(body.into()).timeout(Some(self.timeout)) };
+        self.client.send_request(subject.to_owned(), request).await.with_context(|| format!("no answer on {subject}"))
+    }
+
+    /// What JetStream answers on `$JS.API.<subject>`, unless it refuses.
+    pub async fn ask(&self, subject: &str, body: Value) -> Result<Value> {
+        let body = if body.is_null() { vec![] } else { body.to_string().into_bytes() };
+        accepted(&self.request(&format!("$JS.API.{subject}"), None, body).await?.payload)
+    }
+
+    /// All pages of the list that the answers have in `field`.
+    pub async fn names(&self, subject: &str, field: &str) -> Result<Vec<String>> {
+        let mut names = Vec::new();
+        loop {
+            let page = self.ask(subject, json!({"offset": names.len()})).await?;
+            let before = names.len();
+            names.extend(page[field].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned));
+            if names.len() == before || page["total"].as_u64().is_none_or(|total| names.len() as u64 >= total) {
+                return Ok(names);
+            }
+        }
+    }
+
+    /// A request that removes something. The real command would ask a person first.
+    pub async fn remove(&self, subject: &str, force: bool) -> Result<()> {
+        if !force {
+            bail!("nothing is removed without --force");
+        }
+        self.ask(subject, json!(null)).await.map(drop)
+    }
+}
+
+/// What JetStream answered, unless it refused.
+pub(super) fn accepted(answer: &[u8]) -> Result<Value> {
+    match refusal(answer) {
+        Some(why) => bail!("JetStream refuses: {why}"),
+        None => serde_json::from_slice(answer).context("the answer of JetStream is no JSON"),
+    }
+}
+
+/// The refusal in an answer of JetStream, if it is one.
+pub(super) fn refusal(answer: &[u8]) -> Option<String> {
+    let answer: Value = serde_json::from_slice(answer).ok()?;
+    let error = answer.get("error")?;
+    let description = error.get("description").and_then(Value::as_str).unwrap_or("no reason given");
+    Some(format!("{description} (code {}, {})", error["code"], error["err_code"]))
+}
+
+/// A configuration: what `base` has, then what the file has, then those fields of `options` that are not null.
+pub(super) fn configuration(base: Value, file: Option<&Path>, options: Value) -> Result<Value> {
+    let read = |file: &Path| -> Result<Value> { Ok(serde_json::from_slice(&std::fs::read(file)?)?) };
+    let of_file = file.map(|file| read(file).with_context(|| format!("{} could not be read", file.display())));
+    let mut all = Map::new();
+    for part in [base, of_file.transpose()?.unwrap_or_default(), options] {
+        if let Value::Object(fields) = part {
+            all.extend(fields.into_iter().filter(|(_, value)| !value.is_null()));
+        }
+    }
+    Ok(all.into())
+}
+
+pub(super) fn print_names(names: &[String], json: bool) -> Result<()> {
+    if json { output::json(&names) } else { names.iter().try_for_each(output::line) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refusal_is_read_with_its_reason_and_codes() {
+        let answer = br#"{"type":"x","error":{"code":400,"err_code":10130,"description":"stream name in use"}}"#;
+        assert_eq!(refusal(answer).unwrap(), "stream name in use (code 400, 10130)");
+        assert_eq!(refusal(br#"{"deliver_subject":"x"}"#), None);
+        assert_eq!(refusal(b""), None);
+    }
+
+    #[test]
+    fn options_that_are_not_given_change_nothing() {
+        let changed = configuration(json!({"a": 1, "b": 2}), None, json!({"a": null, "b": 3, "c": null}));
+        assert_eq!(changed.unwrap(), json!({"a": 1, "b": 3}));
+    }
+}

@@ -1,0 +1,182 @@
+//! `nats stream`.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+
+use super::api::{Api, configuration, print_names};
+use super::{restore, snapshot, units};
+use crate::output;
+
+#[derive(Subcommand)]
+pub(super) enum StreamCommand {
+    /// Make a stream.
+    #[command(alias = "create")]
+    Add(Settings),
+    /// Change a stream.
+    #[command(alias = "update")]
+    Edit(Settings),
+    /// Save a stream, with its consumers, into a folder.
+    #[command(alias = "snapshot")]
+    Backup {
+        stream: String,
+        folder: PathBuf,
+        /// Without the consumers.
+        #[arg(long)]
+        no_consumers: bool,
+    },
+    /// Make a stream from a folder: `restore FOLDER` or `restore STREAM FOLDER`.
+    Restore {
+        #[arg(required = true, num_args = 1..=2)]
+        what: Vec<String>,
+        /// Another number of replicas than it had.
+        #[arg(long)]
+        replicas: Option<usize>,
+        /// Another configuration than it had, as a JSON file.
+        #[arg(long)]
+        config: Option<PathBuf>,
+    },
+    /// List streams.
+    #[command(aliases = ["list", "report"])]
+    Ls {
+        /// As JSON.
+        #[arg(short, long)]
+        json: bool,
+        /// Names alone, as without it.
+        #[arg(short, long)]
+        names: bool,
+    },
+    /// Print a stream's configuration and state as JSON.
+    #[command(alias = "state")]
+    Info {
+        stream: String,
+        /// As JSON, as without it.
+        #[arg(short, long)]
+        json: bool,
+    },
+    /// Remove all messages of a stream.
+    Purge(Removal),
+    /// Remove a stream and its messages.
+    #[command(aliases = ["delete", "del"])]
+    Rm(Removal),
+}
+
+#[derive(Args)]
+pub(super) struct Removal {
+    pub name: String,
+    /// Without it, nothing is removed: nobody is asked here.
+    #[arg(short, long)]
+    pub force: bool,
+}
+
+/// What is not given stays as it is, or has the server's default.
+#[derive(Args)]
+#[command(allow_negative_numbers = true)]
+pub(super) struct Settings {
+    /// Else the one in `--config`.
+    name: Option<String>,
+    /// A JSON file with the configuration.
+    #[arg(long)]
+    config: Option<PathBuf>,
+    #[arg(long, value_delimiter = ',')]
+    subjects: Option<Vec<String>>,
+    #[arg(long)]
+    description: Option<String>,
+    #[arg(long, value_parser = ["file", "memory"])]
+    storage: Option<String>,
+    #[arg(long)]
+    replicas: Option<u32>,
+    #[arg(long, value_parser = ["limits", "interest", "work", "workq", "workqueue"])]
+    retention: Option<String>,
+    #[arg(long, value_parser = ["old", "new"])]
+    discard: Option<String>,
+    #[arg(long)]
+    max_msgs: Option<i64>,
+    #[arg(long)]
+    max_msgs_per_subject: Option<i64>,
+    #[arg(long)]
+    max_consumers: Option<i64>,
+    #[arg(long, value_parser = units::bytes)]
+    max_bytes: Option<i64>,
+    #[arg(long, value_parser = units::bytes)]
+    max_msg_size: Option<i64>,
+    #[arg(long, value_parser = units::nanoseconds)]
+    max_age: Option<u64>,
+    #[arg(long, value_parser = units::nanoseconds)]
+    dupe_window: Option<u64>,
+    #[arg(long)]
+    allow_rollup: bool,
+    #[arg(long)]
+    allow_direct: bool,
+    #[arg(long)]
+    deny_delete: bool,
+    #[arg(long)]
+    deny_purge: bool,
+    /// These only keep the real command from asking.
+    #[arg(
+        long = "defaults",
+        short = 'f',
+        aliases = ["force", "ack", "json", "no-allow-rollup", "no-allow-direct", "no-deny-delete", "no-deny-purge"],
+        action = clap::ArgAction::Count
+    )]
+    _answers: u8,
+}
+
+impl Settings {
+    /// The configuration that these settings make of `base`.
+    fn over(&self, base: Value) -> Result<Value> {
+        let retention = self.retention.as_deref().map(|it| if it.starts_with("work") { "workqueue" } else { it });
+        let options = json!({
+            "name": self.name, "subjects": self.subjects, "description": self.description, "storage": self.storage,
+            "num_replicas": self.replicas, "retention": retention, "discard": self.discard, "max_msgs": self.max_msgs,
+            "max_msgs_per_subject": self.max_msgs_per_subject, "max_consumers": self.max_consumers,
+            "max_bytes": self.max_bytes, "max_msg_size": self.max_msg_size, "max_age": self.max_age,
+            "duplicate_window": self.dupe_window, "allow_rollup_hdrs": self.allow_rollup.then_some(true),
+            "allow_direct": self.allow_direct.then_some(true), "deny_delete": self.deny_delete.then_some(true),
+            "deny_purge": self.deny_purge.then_some(true),
+        });
+        configuration(base, self.config.as_deref(), options)
+    }
+
+    fn name(&self) -> Result<String> {
+        match self.over(json!({}))?["name"].as_str() {
+            Some(name) => Ok(name.to_owned()),
+            None => bail!("say what the stream is called"),
+        }
+    }
+}
+
+impl StreamCommand {
+    pub async fn run(self, api: &Api) -> Result<()> {
+        let info = async |stream: &str| api.ask(&format!("STREAM.INFO.{stream}"), json!(null)).await;
+        match self {
+            Self::Add(settings) => {
+                let (name, config) = (settings.name()?, settings.over(json!({}))?);
+                output::json(&api.ask(&format!("STREAM.CREATE.{name}"), config).await?)
+            }
+            Self::Edit(settings) => {
+                let name = settings.name()?;
+                let config = settings.over(info(&name).await?["config"].take())?;
+                output::json(&api.ask(&format!("STREAM.UPDATE.{name}"), config).await?)
+            }
+            Self::Backup { stream, folder, no_consumers } => {
+                snapshot::save(&api.client, &stream, &folder, no_consumers, api.timeout).await
+            }
+            Self::Restore { what, replicas, config } => {
+                let (stream, folder) = match &what[..] {
+                    [stream, folder] => (Some(stream.clone()), folder),
+                    [folder] => (None, folder),
+                    _ => bail!("say which folder to restore from"),
+                };
+                let request = restore::Request { stream, replicas, config, ..restore::Request::of(folder.into()) };
+                restore::make(&api.client, &request, api.timeout).await
+            }
+            Self::Ls { json, names: _ } => print_names(&api.names("STREAM.NAMES", "streams").await?, json),
+            Self::Info { stream, json: _ } => output::json(&info(&stream).await?),
+            Self::Purge(Removal { name, force }) => api.remove(&format!("STREAM.PURGE.{name}"), force).await,
+            Self::Rm(Removal { name, force }) => api.remove(&format!("STREAM.DELETE.{name}"), force).await,
+        }
+    }
+}
