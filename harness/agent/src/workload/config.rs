@@ -27,7 +27,7 @@ pub struct Config {
     pub op_timeout_ms: u64,
     /// How long reaching the system at the start may take.
     pub start_timeout_ms: u64,
-    /// How long reading the final state back may take.
+    /// How long reading the final state back may take; of a stream, each request for it.
     pub verify_timeout_ms: u64,
     /// Names that are looked up while operations fail.
     pub names: Vec<String>,

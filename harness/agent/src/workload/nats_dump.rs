@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use async_nats::jetstream::ErrorCode;
 use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
 use futures::{StreamExt, stream};
@@ -17,41 +17,62 @@ use super::recorder::Recorder;
 /// Messages asked for at a time.
 const AT_ONCE: usize = 16;
 
-/// Reads the stream from its first sequence to its last, trying again until `timeout`. An answer that ends before what the
-/// stream acknowledged is asked for again for as long as it may be a stale one.
+/// Between two attempts at the same request.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Reads the stream from its first sequence to its last. Each request is tried for `timeout`, so that a long stream may take longer and
+/// one lost answer does not undo what was read. An answer that ends before what the stream acknowledged is asked for again for as long as it
+/// may be a stale one.
 ///
 /// # Errors
-/// Not all of it could be read in time; the history then holds a failed dump.
+/// Not all of it could be read; the history then holds a failed dump.
 pub async fn dump(workload: &NatsWorkload, name: &str, recorder: &Recorder, timeout: Duration) -> Result<()> {
     let dump = Dump::Nats { stream: name.into() };
-    let deadline = Instant::now() + timeout;
-    let acknowledged = recorder.history().context("the history cannot be read")?.last_acknowledged(name);
-    let may_be_stale = Instant::now() + STALE_ANSWERS;
-    let mut last = String::from("no attempt was finished");
-    loop {
-        let expected = if Instant::now() < may_be_stale { acknowledged } else { 0 };
-        match tokio::time::timeout_at(deadline, read_all(workload, name, recorder, expected)).await {
-            Ok(Ok(count)) => return recorder.observe(Observation::DumpComplete { dump, count }),
-            Ok(Err(error)) => last = format!("{error:#}"),
-            Err(_) => {}
-        }
-        if Instant::now() >= deadline {
-            let error = format!("stream {name} could not be read within {timeout:?}; last seen: {last}");
+    match read_all(workload, name, recorder, timeout).await {
+        Ok(count) => recorder.observe(Observation::DumpComplete { dump, count }),
+        Err(last) => {
+            let error = format!("stream {name} could not be read within {timeout:?}; last seen: {last:#}");
             recorder.observe(Observation::DumpFailed { dump, error: error.clone() })?;
-            bail!(error);
+            bail!(error)
         }
-        tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
-async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, expected: u64) -> Result<u64> {
+/// The first success of an attempt within `timeout`, or else its last error.
+async fn repeated<T, F: Future<Output = Result<T>>>(timeout: Duration, attempt: impl Fn() -> F) -> Result<T> {
+    let deadline = Instant::now() + timeout;
+    let mut last = anyhow!("no attempt was finished");
+    while let Ok(ended) = tokio::time::timeout_at(deadline, attempt()).await {
+        match ended {
+            Ok(answer) => return Ok(answer),
+            Err(error) => last = error,
+        }
+        if Instant::now() >= deadline {
+            break;
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    Err(last)
+}
+
+/// The stream, if it does not end before the sequence `expected`.
+async fn open(workload: &NatsWorkload, name: &str, expected: u64) -> Result<Stream> {
     let js = workload.jetstream().await?;
     let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
+    let last = stream.cached_info().state.last_sequence;
+    ensure!(last >= expected, "it ends at {last}, and acknowledged {expected}");
+    Ok(stream)
+}
+
+async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, timeout: Duration) -> Result<u64> {
+    let acknowledged = recorder.history().context("the history cannot be read")?.last_acknowledged(name);
+    let may_be_stale = Instant::now() + STALE_ANSWERS;
+    let expected = || if Instant::now() < may_be_stale { acknowledged } else { 0 };
+    let stream = &repeated(timeout, || open(workload, name, expected())).await?;
     let state = &stream.cached_info().state;
-    ensure!(state.last_sequence >= expected, "it ends at {}, and acknowledged {expected}", state.last_sequence);
     // An empty stream has a last sequence below its first.
-    let mut messages =
-        stream::iter(state.first_sequence..=state.last_sequence).map(|at| read(&stream, at)).buffered(AT_ONCE);
+    let sequences = stream::iter(state.first_sequence..=state.last_sequence);
+    let mut messages = sequences.map(|at| repeated(timeout, move || read(stream, at))).buffered(AT_ONCE);
     let clients = clients(recorder)?;
     let is_foreign = |msg_id: &str| msg_id.split_once(':').is_some_and(|(client, _)| !clients.contains(client));
     let mut count = 0;
@@ -86,5 +107,22 @@ async fn read(stream: &Stream, sequence: u64) -> Result<Option<(u64, String)>> {
             RawMessageErrorKind::JetStream(error) if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
             _ => Err(error).with_context(|| format!("message {sequence} could not be read")),
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::Cell;
+
+    #[tokio::test]
+    async fn a_request_is_repeated_until_it_is_answered_or_its_time_is_over() {
+        let attempts = Cell::new(0);
+        let second = || {
+            attempts.set(attempts.get() + 1);
+            std::future::ready(if attempts.get() == 2 { Ok("message") } else { Err(anyhow!("timed out")) })
+        };
+        assert_eq!(repeated(Duration::from_secs(60), second).await.unwrap(), "message");
+        assert_eq!(repeated(Duration::ZERO, second).await.unwrap_err().to_string(), "timed out");
     }
 }
