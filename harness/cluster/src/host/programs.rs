@@ -87,7 +87,9 @@ fn image_names(objects: &[Value]) -> impl Iterator<Item = &str> {
 
 /// Whether containers use commands of BusyBox that this machine may not have otherwise. They start without.
 pub fn use_busybox(objects: &[Value]) -> bool {
-    image_names(objects).any(|name| ["busybox", "alpine", "registry.k8s.io/e2e-test-images/busybox"].contains(&name))
+    let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
+    let mut images = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
+    images.any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
 /// Programs that run for the images of a deployment. Stand-ins run for those that only end like an official one.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 use super::builtin::{PATH, image};
 use super::{ImageRecipe, RecipeFile, normalise};
@@ -15,43 +16,93 @@ const NC: &str = include_str!("entrypoints/nc.pl");
 /// This release fails where any of the domains that are searched lacks the name; scripts wait for it to succeed.
 const NSLOOKUP: &str = "#!/bin/sh\nbusybox nslookup \"$@\" || getent hosts \"$1\" > /dev/null\n";
 
+/// Where `crond` and `crontab` keep the tables, which Debian's BusyBox does not make. Alpine has them in `/etc/crontabs`.
+const CRON: &str = r#"#!/bin/sh
+tables=/var/spool/cron/crontabs
+[ -d $tables ] || tables=/etc/crontabs
+mkdir -p $tables
+exec busybox "${0##*/}" -c $tables "$@"
+"#;
+
+/// What probes and scripts use in images of other programs that are built on Alpine.
+const IN_ALPINE_VARIANTS: [&str; 5] = ["apk", "ash", "nc", "nslookup", "wget"];
+
+/// Those that have Alpine's commands in `/sbin` or `/usr/sbin`, where scripts call them by their path.
+const OF_ADMINISTRATORS: [&str; 6] = ["addgroup", "adduser", "apk", "crond", "delgroup", "deluser"];
+
+/// What the BusyBox of this machine can do; nothing where there is none.
+static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    let listed = Command::new("/bin/busybox").arg("--list").output().map(|output| output.stdout).unwrap_or_default();
+    String::from_utf8_lossy(&listed).lines().map(str::to_owned).collect()
+});
+
 pub(super) fn recipe() -> ImageRecipe {
-    let commands = installed_commands();
     ImageRecipe {
         cmd: vec!["sh".into()],
         // What this machine has itself comes first, unless it takes other options.
         env: vec![("PATH".into(), format!("{REPLACEMENTS}:{PATH}"))],
-        scripts: if commands.is_empty() { vec![] } else { scripts(&commands) },
         ..image(&["alpine:*", "busybox:*", "registry.k8s.io/e2e-test-images/busybox:*"])
     }
 }
 
-/// What the BusyBox of this machine can do; nothing where there is none.
-fn installed_commands() -> Vec<String> {
-    let listed = Command::new("/bin/busybox").arg("--list").output().map(|output| output.stdout).unwrap_or_default();
-    String::from_utf8_lossy(&listed).lines().map(str::to_owned).collect()
+/// How much of BusyBox an image has here.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Tools {
+    /// The image is BusyBox.
+    BusyBox,
+    /// The image is Alpine, alone or with further tools.
+    Alpine,
+    /// A program on Alpine.
+    AlpineVariant,
 }
 
-fn scripts(commands: &[String]) -> Vec<(PathBuf, String)> {
+fn tools(image: &str) -> Option<Tools> {
+    let image = normalise(image);
+    let (path, tag) = image.rsplit_once(':').unwrap_or((&image, ""));
+    match path.rsplit('/').next() {
+        Some("busybox") => Some(Tools::BusyBox),
+        Some("alpine" | "nats-box") => Some(Tools::Alpine),
+        _ => tag.contains("alpine").then_some(Tools::AlpineVariant),
+    }
+}
+
+/// Commands for which BusyBox's own will not do.
+fn replacements() -> Vec<(&'static str, &'static str)> {
     let accounts = ["addgroup", "adduser", "delgroup", "deluser"].map(|name| (name, ACCOUNTS));
-    let replacements = [&accounts[..], &[("nc", NC), ("nslookup", NSLOOKUP)]].concat();
-    let others = [("apk", include_str!("entrypoints/apk.sh"))];
-    let text = |name: &str| match replacements.iter().chain(&others).find(|(replaced, _)| *replaced == name) {
-        Some((_, text)) => (*text).to_owned(),
-        None => format!("#!/bin/sh\nexec busybox {name} \"$@\"\n"),
+    let others = [("nc", NC), ("nslookup", NSLOOKUP), ("crond", CRON), ("crontab", CRON)];
+    [&accounts[..], &others, &[("apk", include_str!("entrypoints/apk.sh"))]].concat()
+}
+
+/// The commands that this machine lacks, where the image has them, and the replacements.
+fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
+    let replacements = replacements();
+    let script = |folder: &str, name: &str| {
+        let replaced = replacements.iter().find(|(replaced, _)| *replaced == name).map(|(_, text)| (*text).to_owned());
+        (Path::new(folder).join(name), replaced.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")))
     };
     let is_missing = |name: &&str| !PATH.split(':').any(|folder| Path::new(folder).join(name).exists());
-    let missing = commands.iter().map(String::as_str).chain(others.map(|(name, _)| name)).filter(is_missing);
-    let script = |folder: &str, name: &str| (Path::new(folder).join(name), text(name));
-    let replaced = replacements.iter().map(|(name, _)| script(REPLACEMENTS, name));
-    missing.map(|name| script("/bin", name)).chain(replaced).collect()
+    if tools == Tools::AlpineVariant {
+        // Few, in a small folder: each takes a mount.
+        let missing = IN_ALPINE_VARIANTS.into_iter().filter(is_missing);
+        return missing.map(|name| script("/usr/local/bin", name)).collect();
+    }
+    let missing = commands.iter().map(String::as_str).chain(["apk"]).filter(is_missing);
+    let mut all: Vec<(PathBuf, String)> = missing.map(|name| script("/bin", name)).collect();
+    all.extend(replacements.iter().map(|(name, _)| script(REPLACEMENTS, name)));
+    if tools == Tools::Alpine {
+        let folder = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
+        all.extend(OF_ADMINISTRATORS.map(|name| script(folder(name), name)));
+        all.push(("/etc/alpine-release".into(), "3.20.0\n".to_owned()));
+    }
+    all
 }
 
 /// What a container of this image has beside its recipe. `may_set_node` says that it is privileged, on a node that is not this machine.
 pub fn additions(image: &str, may_set_node: bool) -> ImageRecipe {
     let mut additions = ImageRecipe::default();
-    if !has_busybox(image) {
-        return additions;
+    let Some(tools) = tools(image) else { return additions };
+    if !COMMANDS.is_empty() {
+        additions.scripts = scripts(tools, &COMMANDS);
     }
     // Its `sh` has `pipefail`, `[[`, `source` and `echo -e`. Debian's has not, and Debian's BusyBox would not look for replacements.
     if let (Ok(bash), Ok(sh)) = (Path::new("/bin/bash").canonicalize(), Path::new("/bin/sh").canonicalize()) {
@@ -64,12 +115,6 @@ pub fn additions(image: &str, may_set_node: bool) -> ImageRecipe {
     additions
 }
 
-fn has_busybox(image: &str) -> bool {
-    let image = normalise(image);
-    let (path, tag) = image.rsplit_once(':').unwrap_or((&image, ""));
-    tag.contains("alpine") || matches!(path.rsplit('/').next(), Some("alpine" | "busybox" | "nats-box"))
-}
-
 #[cfg(test)]
 mod tests {
     use std::io::{BufRead, BufReader};
@@ -80,22 +125,23 @@ mod tests {
     #[test]
     fn images_are_known_to_have_busybox_by_their_name_or_tag() {
         for (image, expected) in [
-            ("busybox", true),
-            ("registry.example:5000/library/alpine:3.20", true),
-            ("natsio/nats-box:0.14", true),
-            ("redis:7-alpine", true),
-            ("redis:7", false),
-            ("alpine.example/shop:1", false),
+            ("busybox", Some(Tools::BusyBox)),
+            ("registry.example:5000/library/alpine:3.20", Some(Tools::Alpine)),
+            ("natsio/nats-box:0.14", Some(Tools::Alpine)),
+            ("redis:7-alpine", Some(Tools::AlpineVariant)),
+            ("redis:7", None),
+            ("alpine.example/shop:1", None),
         ] {
-            assert_eq!(has_busybox(image), expected, "{image}");
+            assert_eq!(tools(image), expected, "{image}");
         }
     }
 
     #[test]
     fn commands_that_this_machine_lacks_are_those_of_busybox() {
-        let scripts = scripts(&["cat".to_owned(), "not-on-any-machine".to_owned()]);
+        let scripts = scripts(Tools::Alpine, &["cat".to_owned(), "not-on-any-machine".to_owned()]);
         let has = |path: &str| scripts.iter().any(|(at, _)| at == Path::new(path));
         assert!(has("/bin/not-on-any-machine") && has("/busybox/nc") && !has("/bin/cat"));
+        assert!(has("/usr/sbin/crond") && has("/sbin/apk") && has("/etc/alpine-release"));
     }
 
     #[test]
