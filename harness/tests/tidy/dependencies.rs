@@ -1,5 +1,6 @@
-//! Which third-party crates are accepted: the lists of `deny.toml`, also where `cargo deny` is not installed.
+//! Which third-party crates are accepted: the lists of `deny.toml`, also where `cargo deny` is not installed. And that each is compiled once.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value;
@@ -70,6 +71,23 @@ fn dependencies_have_accepted_licences_and_sources() {
         let is_known = source.is_none_or(|source| source == "registry+https://github.com/rust-lang/crates.io-index");
         assert!(is_known, "{name} comes from {source:?}");
     }
+}
+
+/// Every crate that `cargo` compiles for these arguments, with its features.
+fn compiled(arguments: &[&str]) -> BTreeSet<String> {
+    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
+    let tree = ["tree", "--locked", "--prefix=none", "--format={p} {f}"];
+    let output = Command::new(cargo).args(tree).args(arguments).current_dir(root()).output().expect("cargo starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+#[test]
+fn tests_compile_nothing_again_that_the_program_has_compiled() {
+    let (program, tests) = (compiled(&["--edges=no-dev"]), compiled(&["--workspace"]));
+    assert!(program.len() > 100, "the dependencies were not found");
+    let again: Vec<&String> = program.difference(&tests).collect();
+    assert!(again.is_empty(), "tests have further features of these; give them to the program, too: {again:#?}");
 }
 
 #[test]
