@@ -14,6 +14,7 @@ use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::finding::{Delay, StartupCause};
 use gauntlet_core::manifests::room;
+use gauntlet_core::proposal::official_image_meant;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, names};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -262,7 +263,10 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
     let (message, hint) = match &problem.cause {
         cause if cause.has_invalid_image_name() => return None,
         StartupCause::Image { image, message, .. } => (
-            format!("this cluster cannot run the image {image}: {message}"),
+            match official_image_meant(image) {
+                Some(official) => format!("this cluster cannot run the image {image}; did you mean {official}?"),
+                None => format!("this cluster cannot run the image {image}: {message}"),
+            },
             "name what runs in its place under `images` in the contract, or use a cluster that pulls it: --cluster kind",
         ),
         StartupCause::NotScheduled { message } if is_about_nodes(message) => (

@@ -9,7 +9,6 @@ use gauntlet_core::baseline::{Comparison, Measurement, Origin};
 use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
-use gauntlet_core::proposal::official_image_meant;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -237,14 +236,13 @@ impl RunModel {
         caveats.extend(header.remarks.iter().chain(&self.remarks).cloned());
         caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
         if header.is_of_manifests_only() {
-            let images: Vec<String> = header.stand_ins.keys().map(|image| with_likely_name(image)).collect();
+            let images: Vec<String> = header.stand_ins.keys().cloned().collect();
             caveats.push(format!(
                 "stand-ins ran for these images; --cluster kind runs the real ones: {}",
                 images.join(", ")
             ));
         } else if !header.stand_ins.is_empty() {
-            let list: Vec<String> =
-                header.stand_ins.iter().map(|(image, runs)| format!("{}: {runs}", with_likely_name(image))).collect();
+            let list: Vec<String> = header.stand_ins.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
             // Stand-ins that a contract names run on every cluster.
             let way = if all == 0 { "; --cluster kind runs them" } else { "" };
             caveats.push(format!("the real programs of these images were not run{way}: {}", list.join("; ")));
@@ -336,14 +334,6 @@ impl ScenarioOutcome {
 fn looks(result: &CheckResult) -> String {
     let (word, title) = (text::check::word(result), text::check::title(result));
     format!("{word}: {title} ({}): {}", result.check.promise, text::check::detail(result))
-}
-
-/// The name of an image for which a stand-in ran, with the one that was probably meant.
-fn with_likely_name(image: &str) -> String {
-    match official_image_meant(image) {
-        Some(official) => format!("{image} (did you mean {official}?)"),
-        None => image.to_owned(),
-    }
 }
 
 #[cfg(test)]

@@ -149,7 +149,7 @@ fn what_is_not_judged_is_told_once_with_its_reason() {
 fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stand_ins =
-        ["ngnix", "shop/web"].map(|image| (image.to_owned(), "a stand-in that does nothing".to_owned())).into();
+        ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stand-in that does nothing".to_owned())).into();
     let remarks = vec!["custom resources without a definition were left out: 1 Certificate".to_owned()];
     let header = RunHeader { stand_ins, remarks, ..header };
     let held = observations(Outcome::Held);
@@ -161,7 +161,7 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     {
         assert!(report.contains("manifests only"), "{report}");
         assert!(report.contains("1 Certificate"), "{report}");
-        let images = "--cluster kind runs the real ones: ngnix (did you mean nginx?), shop/web";
+        let images = "--cluster kind runs the real ones: nginx, shop/web";
         assert!(report.contains(images), "{report}");
     }
 }

@@ -196,3 +196,49 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
     let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
     assert_says(&other, 1, &["1 failed"]);
 }
+
+pub fn a_misspelt_official_image_gets_no_stand_in() {
+    live_test::require_root();
+    let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
+    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["ngnix:1.27; did you mean nginx?"]);
+}
+
+/// A job that succeeds if its script does, in that image, with the host path `/host` on the folder.
+fn job(image: &str, script: &str, folder: &std::path::Path) -> String {
+    let container = serde_json::json!({
+        "name": "look", "image": image, "command": ["sh", "-ec", script],
+        "volumeMounts": [{"name": "host", "mountPath": "/host"}],
+    });
+    let volume = serde_json::json!({"name": "host", "hostPath": {"path": folder, "type": "DirectoryOrCreate"}});
+    let pod = serde_json::json!({"restartPolicy": "Never", "containers": [container], "volumes": [volume]});
+    let name = image.replace(['/', ':'], "-");
+    let spec = serde_json::json!({"backoffLimit": 0, "template": {"spec": pod}});
+    format!("---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: {name}}}, spec: {spec}}}\n")
+}
+
+pub fn pods_write_to_this_machine_only_where_that_is_allowed() {
+    live_test::require_root();
+    for (more, is_written) in [(None, false), (Some("--allow-host-access"), true)] {
+        let place = Place::new();
+        let folder = place.path("of-the-machine");
+        std::fs::create_dir(&folder).expect("a folder can be made");
+        std::fs::write(place.path("job.yaml"), job("busybox", "touch /host/written", &folder)).expect("a file");
+        let arguments = ["run", "job.yaml", "--only", "deployment.ready"].into_iter().chain(more);
+        assert_says(&place.gauntlet(&arguments.collect::<Vec<&str>>()), 0, &["1 passed"]);
+        assert_eq!(folder.join("written").exists(), is_written, "{more:?}");
+    }
+}
+
+pub fn images_of_tools_have_what_scripts_use() {
+    live_test::require_root();
+    let place = Place::new();
+    let cron =
+        "echo '* * * * * true' | crontab -; crontab -l | grep true; timeout 1 /usr/sbin/crond -f || [ $? = 124 ]";
+    let jobs = [
+        ("alpine", format!("cat /etc/alpine-release; /sbin/apk update; {cron}")),
+        ("natsio/nats-box", "nats --version; command -v nc nslookup; nats context add a --select".to_owned()),
+        ("redis:7-alpine", "ash -c true; command -v nc; command -v wget".to_owned()),
+    ];
+    let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));
+    assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
+}

@@ -77,19 +77,21 @@ const OFFICIAL: [&str; 24] = [
     "zookeeper",
 ];
 
-/// The official image whose name was probably misspelt. Names with a registry or a namespace are somebody's own.
+/// The official image whose name was probably misspelt. Names with a registry or a namespace are somebody's own, and so
+/// are numbered ones.
 pub fn official_image_meant(image: &str) -> Option<&'static str> {
     let name = image_name(image);
-    suggest::misspelt(name, &OFFICIAL)
+    suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))
 }
 
-/// A listener for each of the others, on every port that a workload with this image answers on.
+/// A listener for each of the others, on every port that a workload with this image answers on. A misspelt official image gets none: it
+/// would run here and nowhere else.
 pub fn propose(manifests: &Manifests<'_>) -> Vec<Row> {
     let mut images: BTreeMap<&str, (BTreeSet<u16>, String)> = BTreeMap::new();
     for workload in manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)) {
         for container in workload.all_containers() {
             let name = image_name(container["image"].as_str().unwrap_or_default());
-            if name.is_empty() || is_at_hand(name) {
+            if name.is_empty() || is_at_hand(name) || official_image_meant(name).is_some() {
                 continue;
             }
             let (all, _) = images.entry(name).or_insert_with(|| (BTreeSet::new(), workload.manifest.origin()));
@@ -160,6 +162,7 @@ mod tests {
             ("postgress@sha256:ab", Some("postgres")),
             ("nginx", None),
             ("web", None),
+            ("python3", None),
             ("redis-exporter", None),
             ("shop/ngnix", None),
             ("localhost:5000/ngnix:1", None),
