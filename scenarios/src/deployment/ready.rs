@@ -3,6 +3,7 @@
 //!
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
+use crate::redis::replication;
 use crate::running::{self, Instance, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready};
@@ -112,7 +113,7 @@ impl Scenario for Ready {
         let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
         let further = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
         let asking = ctx.asking(ctx.endpoints.iter().cloned().chain(further).chain(pods).collect());
-        let (asked, is_cut_short) = tokio::join!(ask_once(&asking), watch);
+        let (asked, replicates, is_cut_short) = tokio::join!(ask_once(&asking), replication::check(ctx), watch);
         ctx.phase(Phase::Judge);
         let failed = failed_liveness(ctx, from, &running_since(&ctx.workloads, &ctx.view().snapshot())).await?;
         self.check_cron_jobs(ctx).await;
@@ -132,7 +133,7 @@ impl Scenario for Ready {
             ctx.confirm_unremarkable();
         }
         // What the pods have shown counts also where no client could ask.
-        asked
+        asked.and(replicates.map(drop))
     }
 }
 

@@ -9,6 +9,7 @@ use super::policies::Policies;
 use super::questions::{Questions, must_listen};
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
+use crate::redis::replication;
 use crate::workload::fleet;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_cluster::probe::Target;
@@ -74,6 +75,8 @@ impl Scenario for NetworkMatrix {
         // Nothing of it counts, so what each unconfirmed row would come to may as well be reported.
         let assumed = ctx.is_unconfirmed(network.promise.as_str()).then(|| network.assumed());
         let network = assumed.as_ref().unwrap_or(network);
+        // Connections between the members of a store may be allowed and fail all the same.
+        replication::check(ctx).await?;
         // What lets clients of other scenarios in would let others in, too, or close what is open.
         fleet::remove_policies(ctx).await?;
         let plan = Plan::of(ctx.deployment(), network, &targets::beyond(ctx));

@@ -3,6 +3,7 @@
 //! a replica in sync.
 
 use super::live::Members;
+use super::replication;
 use super::settings;
 use super::topology::{self, Node, Topology};
 use crate::workload::checks::{self, Allowance, Served};
@@ -55,9 +56,7 @@ impl Scenario for Failover {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let (store, objective) = subject(ctx.deployment()).ok_or_else(|| Error::harness("no Redis Cluster"))?;
         let members = Members::of(ctx, store)?;
-        if let Err(late) = replicas_in_sync(ctx, &members).await {
-            let check = ctx.check(names::REPLICAS_IN_SYNC, objective.promise.as_str()).when(Situation::NoFault);
-            ctx.record(check.broken(late));
+        if !replication::check(ctx).await? {
             return Ok(());
         }
         settings::check(ctx, &members, store).await?;
@@ -114,27 +113,6 @@ impl Victim {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
         host == self.node.address || self.node.hostname.as_deref() == Some(host)
     }
-}
-
-/// Waits until every replica copies its primary. One that does not has nothing to take over with, and pods count as ready all the
-/// same where their probe only asks for an answer.
-async fn replicas_in_sync(ctx: &ScenarioContext, members: &Members<'_>) -> Result<(), Finding> {
-    /// Longer than a first copy of little data takes.
-    const WITHIN: Duration = Duration::from_secs(30);
-    let look = async || {
-        let views = members.views(None).await;
-        let nodes = views.first().map(|view| view.nodes.as_slice()).unwrap_or_default();
-        let replicas = nodes.iter().filter(|node| !node.is_primary);
-        let pods: Vec<String> = replicas.filter_map(|node| members.pod_of(node)).collect();
-        for pod in pods {
-            if let Some(why) = members.not_in_sync(&pod).await {
-                return Err(why);
-            }
-        }
-        Ok(())
-    };
-    let waited = ctx.poll_until("every replica to copy its primary", WITHIN, look).await;
-    waited.map_err(|late| late.finding(None))
 }
 
 async fn choose(ctx: &ScenarioContext, members: &Members<'_>) -> Result<Victim, Error> {
