@@ -102,6 +102,7 @@ fn mistakes_are_located_and_explained() {
             "runs: {standin: gateway}\n    jobs: {do: DATABASE_URL}",
             "`jobs` is for images that run a listener",
         ),
+        ("{of: nats, window: 15s}", "{of: nats, window: 15s, cutAtMost: 0}", "`cutAtMost` is for pipelines"),
         ("plainLossPercent: 1", "plainLossPercent: 101", "is not between 0 and 100"),
         (
             "    - store: nats\n      resume",

@@ -180,8 +180,7 @@ fn check_unavailability(ctx: &ScenarioContext, drain: &Drain, histories: &Histor
         let check = ctx.check(names::UNAVAILABILITY, drain.promise.as_str()).about(Subject::client(client));
         let metric = Some(names::LONGEST_UNAVAILABILITY);
         served(ctx, histories, check.clone(), Served { client, groups: None, window, limit, metric });
-        let is_pipeline = ctx.deployment().pipelines().any(|pipeline| pipeline.name.value == client);
-        if let Some(limit) = allowed.cut_at_most.filter(|_| is_pipeline) {
+        if let Some(limit) = allowed.cut_at_most {
             let (check, client) = (check.named(names::REQUESTS_NOT_CUT), client.to_owned());
             histories.check(ctx, CheckInput::Cuts(Cuts { check, client, window, limit }));
         }

@@ -257,6 +257,12 @@ fn pipelines(findings: &mut Findings<'_>) {
             findings.add(&pipeline.name, message);
         }
     }
+    let limits = findings.contract.objectives.drain.iter().flat_map(|drain| &drain.unavailable_at_most);
+    for limit in limits.filter(|limit| limit.cut_at_most.is_some()) {
+        if findings.contract.stores.iter().any(|store| store.name.value == limit.of.value) {
+            findings.add(&limit.of, format!("`cutAtMost` is for pipelines, and `{}` is a store", limit.of.value));
+        }
+    }
 }
 
 fn losses(findings: &mut Findings<'_>) {
