@@ -269,11 +269,9 @@ impl<'a> Fleet<'a> {
     pub async fn await_publishes(&self, name: &str, more: u64, deadline: Duration) {
         let Ok(before) = self.status(name).await else { return };
         let publishes = OperationGroup::Stream(self.stream());
-        // What is under way began earlier.
-        let enough = ended(&before, &publishes) + before["under_way"].as_u64().unwrap_or(0) + more;
-        let look = async || {
-            let now = ended(&self.status(name).await?, &publishes);
-            if now >= enough { Ok(()) } else { Err(format!("{} are still to end", enough - now)) }
+        let look = async || match still_to_end(&before, &self.status(name).await?, &publishes, more) {
+            0 => Ok(()),
+            left => Err(format!("{left} are still to end")),
         };
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to end"), deadline, look).await;
     }
@@ -425,6 +423,12 @@ fn ended(status: &Value, group: &OperationGroup) -> u64 {
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }
 
+/// How many operations have to end until `more` of those that began after `before` have. What was under way then began earlier.
+fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
+    let enough = ended(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
+    enough.saturating_sub(ended(now, group))
+}
+
 fn counts(client: &str, status: &Value) -> Vec<((String, Option<OperationGroup>), u64)> {
     let ok = |tally: &Value| tally["ok"].as_u64().unwrap_or(0);
     let groups = status["groups"].as_object().into_iter().flatten();
@@ -452,5 +456,12 @@ mod tests {
         let shard = |name: &str| Some(OperationGroup::Shard(name.to_owned()));
         let expected = [(None, 7), (shard("a"), 7), (shard("b"), 0)];
         assert_eq!(counts("redis", &status), expected.map(|(group, n)| (("redis".to_owned(), group), n)));
+    }
+
+    #[test]
+    fn a_cut_lasts_until_enough_was_tried_that_began_during_it() {
+        let status = |failed: u64| json!({"under_way": 1, "groups": {"stream:a": {"ok": 7, "failed": failed}}});
+        let stream = OperationGroup::Stream("a".to_owned());
+        assert_eq!([0, 5, 6, 9].map(|failed| still_to_end(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);
     }
 }
