@@ -12,7 +12,7 @@ use gauntlet_cluster::access::{Access, said};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Finding, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
@@ -91,7 +91,7 @@ impl Release {
     ///
     /// # Errors
     /// The API does not answer, or refuses.
-    pub async fn roll_back(&self, access: &Access) -> Result<Option<String>, Error> {
+    pub async fn roll_back(&self, access: &Access) -> Result<Option<Finding>, Error> {
         rollout_history::roll_back(access, &self.namespace, &self.deployment).await
     }
 

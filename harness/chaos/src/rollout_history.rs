@@ -2,8 +2,8 @@
 //! works exactly where that does.
 
 use gauntlet_cluster::access::{Access, said};
-use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, Finding};
 use k8s_openapi::api::apps::v1::{Deployment, ReplicaSet};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};
@@ -19,7 +19,7 @@ const HASH: &str = "pod-template-hash";
 ///
 /// # Errors
 /// The API does not answer, or refuses.
-pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<Option<String>, Error> {
+pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<Option<Finding>, Error> {
     let doing = |error: &kube::Error| Error::harness(format!("cannot roll back {namespace}/{name}: {}", said(error)));
     let api: Api<Deployment> = Api::namespaced(access.client.clone(), namespace);
     let deployment = api.get(name).await.map_err(|error| doing(&error))?;
@@ -27,7 +27,7 @@ pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<O
     let sets = sets.list(&ListParams::default()).await.map_err(|error| doing(&error))?;
     let template = match template_before(&deployment, &sets.items) {
         Ok(template) => template,
-        Err(why) => return Ok(Some(why.to_owned())),
+        Err(why) => return Ok(Some(why)),
     };
     let patch = json!([{"op": "replace", "path": "/spec/template", "value": template}]);
     let patch = serde_json::from_value(patch).with_context(|| "a patch could not be made")?;
@@ -46,12 +46,12 @@ fn revisions<'a>(deployment: &Deployment, sets: impl IntoIterator<Item = &'a Rep
 }
 
 /// The pod template of the revision before the latest, or why there is none to go back to.
-fn template_before(deployment: &Deployment, sets: &[ReplicaSet]) -> Result<Value, &'static str> {
+fn template_before(deployment: &Deployment, sets: &[ReplicaSet]) -> Result<Value, Finding> {
     if deployment.spec.as_ref().is_some_and(|spec| spec.paused == Some(true)) {
-        return Err("it is paused");
+        return Err(Finding::NoRollback { is_paused: true });
     }
     let before = revisions(deployment, sets).get(1).and_then(|set| set.spec.as_ref()?.template.clone());
-    let mut template = json!(before.ok_or("no rollout history found")?);
+    let mut template = json!(before.ok_or(Finding::NoRollback { is_paused: false })?);
     if let Some(labels) = template["metadata"]["labels"].as_object_mut() {
         labels.remove(HASH);
     }
@@ -97,9 +97,12 @@ mod tests {
     #[test]
     fn without_an_older_revision_there_is_nothing_to_go_back_to() {
         let sets = [set("2", "u"), set("1", "other")];
-        assert_eq!(template_before(&deployment(json!({})), &sets), Err("no rollout history found"));
+        assert_eq!(template_before(&deployment(json!({})), &sets), Err(Finding::NoRollback { is_paused: false }));
         let sets = [set("2", "u"), set("1", "u")];
-        assert_eq!(template_before(&deployment(json!({"paused": true})), &sets), Err("it is paused"));
+        assert_eq!(
+            template_before(&deployment(json!({"paused": true})), &sets),
+            Err(Finding::NoRollback { is_paused: true })
+        );
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! What checks see, as data, which reports turn into sentences. Text stands in it where there is no more than text: what an API, a
-//! store or a program said, what was last seen of something that was waited for, and what only one scenario can see.
+//! store or a program said, an error, and what was last seen of something that was waited for.
 
 use crate::check::Situation;
 use crate::checkers::{Anomalies, Shortfall};
@@ -21,7 +21,7 @@ use std::time::Duration;
 pub enum Finding {
     /// What was looked for, with nothing to add.
     AsExpected,
-    /// What an API, a store or a program said, or what only one scenario can see.
+    /// What an API, a store or a program said, or the message of an error.
     Message {
         text: String,
     },
@@ -375,6 +375,14 @@ pub enum Finding {
     /// Data after a restore beside what was there before.
     Dataset(DatasetComparison),
 
+    /// A volume that does not do what is promised of it.
+    Volume {
+        state: VolumeState,
+    },
+    /// A Deployment cannot be rolled back: it is paused, or has kept no earlier revision.
+    NoRollback {
+        is_paused: bool,
+    },
     /// An alert that does not do what is promised of it.
     Alert {
         state: AlertState,
@@ -416,6 +424,18 @@ impl Finding {
     pub fn insufficient(reason: Shortfall) -> Self {
         Self::Insufficient { reasons: vec![reason] }
     }
+}
+
+/// What a volume does instead of what is promised.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum VolumeState {
+    /// It went with its claim.
+    Deleted,
+    /// It outlived its claim, and a file on it has other text than was written, or is gone.
+    DataLost { written: String, read: Option<String> },
+    /// A pod that may not mount it is admitted, by this policy or since there is none.
+    Open { policy: String, policy_exists: bool },
 }
 
 /// What an alert does instead of what is promised. Times are in microseconds.
@@ -489,6 +509,24 @@ pub enum NotObserved {
     HiddenContainers { errors: BTreeMap<String, String> },
     /// No series under which an alert fires follows from its expression, and the contract names none.
     UnknownCause,
+    /// There is no claim to try it with.
+    NoClaim,
+    /// The cluster has one node, and it takes two.
+    OneNode,
+    /// The API also refuses a pod that may mount the volume, and what it says.
+    OwnerRefused { message: String },
+    /// Nothing on this cluster enforces the policy.
+    NoPolicyEngine { policy: String },
+    /// No node that may be drained runs pods of the deployment.
+    NoNodeToDrain,
+    /// The provider cannot stop nodes.
+    NodesStay,
+    /// The images that run on this cluster have no other release.
+    NoOtherRelease,
+    /// Only the program of this workload knows which configuration it uses.
+    ConfigurationInUse { workload: String },
+    /// Nothing was there before a procedure that it could have changed.
+    NothingToChange,
     /// This machine has no `promtool`.
     NoPromtool,
     /// What `promtool` said when it could not replay the cause of an alert.

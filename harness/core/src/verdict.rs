@@ -211,7 +211,10 @@ pub enum SkipReason {
         /// Jobs that still run.
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         jobs: BTreeSet<String>,
-        /// Other reasons, in the words of the checks.
+        /// Other reasons.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        reasons: Vec<NotObserved>,
+        /// The same in words, as older versions recorded them.
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         others: BTreeSet<String>,
     },
@@ -301,19 +304,26 @@ impl Observations {
 
     /// Why none of the checks could be judged.
     fn not_judged(&self) -> SkipReason {
-        let (mut stand_ins, mut jobs, mut others) = (false, BTreeSet::new(), BTreeSet::new());
+        let (mut stand_ins, mut jobs, mut reasons, mut others) = (false, BTreeSet::new(), Vec::new(), BTreeSet::new());
         for result in &self.checks {
             match &result.finding {
                 Finding::NotObserved { reason: NotObserved::JobRuns { job, .. } } => {
                     jobs.insert(job.clone());
                 }
+                Finding::NotObserved {
+                    reason: NotObserved::JobWithStandIn { .. } | NotObserved::UndeclaredPorts { .. },
+                } => {
+                    stand_ins = true;
+                }
+                Finding::NotObserved { reason } if reasons.contains(reason) => {}
+                Finding::NotObserved { reason } => reasons.push(reason.clone()),
                 Finding::Message { text } => {
                     others.insert(text.clone());
                 }
                 _ => stand_ins = true,
             }
         }
-        SkipReason::NotJudged { stand_ins, jobs, others }
+        SkipReason::NotJudged { stand_ins, jobs, reasons, others }
     }
 
     /// The verdict where errors kept Gauntlet from judging, or else the one that follows.

@@ -133,18 +133,20 @@ fn what_only_a_real_program_could_tell_decides_nothing() {
 }
 
 #[test]
-fn a_job_that_still_runs_is_no_stand_in_and_neither_is_what_a_check_says_in_its_own_words() {
+fn a_job_that_still_runs_is_no_stand_in_and_neither_is_another_reason() {
     let running = || Finding::not_observed(NotObserved::JobRuns { job: "loop".to_owned(), us: 1 });
     let result = |finding| Check::new("a", "b", "p").not_judged(finding);
-    for (checks, stand_ins, jobs, others) in [
+    let one_node = || result(Finding::not_observed(NotObserved::OneNode));
+    for (checks, stand_ins, jobs, reasons) in [
         (vec![result(running())], false, &["loop"][..], &[][..]),
         (vec![result(Finding::AsExpected)], true, &[], &[]),
         (vec![result(running()), result(Finding::AsExpected)], true, &["loop"], &[]),
-        (vec![result(Finding::message("no policy engine"))], false, &[], &["no policy engine"]),
+        (vec![one_node(), one_node()], false, &[], &[NotObserved::OneNode]),
     ] {
-        let [jobs, others] = [jobs, others].map(|all| all.iter().map(|it: &&str| (*it).to_owned()).collect());
+        let (jobs, reasons) = (jobs.iter().map(|it: &&str| (*it).to_owned()).collect(), reasons.to_vec());
         let verdict = Observations { checks, without_fault: true, ..Observations::default() }.judge();
-        assert_eq!(verdict, Verdict::Skipped { reason: SkipReason::NotJudged { stand_ins, jobs, others } });
+        let reason = SkipReason::NotJudged { stand_ins, jobs, reasons, others: BTreeSet::new() };
+        assert_eq!(verdict, Verdict::Skipped { reason });
     }
 }
 

@@ -17,6 +17,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue, applied_folder};
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::{Check, Error, Finding, Proof, Subject, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
@@ -76,7 +77,7 @@ impl<'a> Commands<'a> {
     async fn follow(&self, procedure: &Procedure) -> Result<(), Error> {
         let check = self.check(procedure, names::PROCEDURE_WORKS, &procedure.says.value);
         if let Some(why) = self.why_not_here(procedure) {
-            self.ctx.record(check.not_judged(Finding::message(why)));
+            self.ctx.record(check.not_judged(Finding::not_observed(why)));
             return Ok(());
         }
         for (part, value) in &procedure.values {
@@ -127,12 +128,12 @@ impl<'a> Commands<'a> {
     /// Whether the effect came to be, as far as that can be told.
     async fn judge(&self, procedure: &Procedure, expected: &Expected<'_>, check: Check) -> bool {
         if let Effect::Reloaded(workload) = &procedure.expect {
-            let why = format!("only {} itself could tell which configuration it uses", workload.value);
-            self.ctx.record(check.not_judged(Finding::message(why)));
+            let why = NotObserved::ConfigurationInUse { workload: workload.value.clone() };
+            self.ctx.record(check.not_judged(Finding::not_observed(why)));
             return true;
         }
         if !expected.can_show() {
-            self.ctx.record(check.unknown(Finding::message("nothing was there before that could have changed")));
+            self.ctx.record(check.unknown(Finding::not_observed(NotObserved::NothingToChange)));
             return true;
         }
         let what = format!("the effect of \"{}\"", procedure.says.value);
@@ -220,9 +221,9 @@ impl<'a> Commands<'a> {
     }
 
     /// Why the commands say nothing of the document on this cluster, where they do not.
-    fn why_not_here(&self, procedure: &Procedure) -> Option<&'static str> {
+    fn why_not_here(&self, procedure: &Procedure) -> Option<NotObserved> {
         if procedure.needs(RunValue::Node) && self.node.is_none() {
-            return Some("no node that may be drained runs pods of the deployment");
+            return Some(NotObserved::NoNodeToDrain);
         }
         let Effect::RolledOut(names) = &procedure.expect else { return None };
         let deployment = self.ctx.deployment();
@@ -232,8 +233,7 @@ impl<'a> Commands<'a> {
             workload.is_some_and(|it| manifests::can_be_released(objects, &it.namespace, &it.name, images))
         };
         let is_new_release = procedure.needs(RunValue::NewTag) || procedure.applied_folders().next().is_some();
-        (is_new_release && !names.iter().all(has_release))
-            .then_some("there is no other release of the images that run on this cluster")
+        (is_new_release && !names.iter().all(has_release)).then_some(NotObserved::NoOtherRelease)
     }
 
     fn value(&self, value: RunValue) -> String {

@@ -100,7 +100,7 @@ async fn roll_back(ctx: &ScenarioContext, releases: &[Release]) -> Result<(), Er
         let check = check.about(Subject::workload(&release.deployment));
         ctx.record(match release.roll_back(ctx.access()).await? {
             None => check.held(Finding::AsExpected),
-            Some(why) => check.broken(Finding::message(why)),
+            Some(why) => check.broken(why),
         });
     }
     Ok(())

@@ -114,7 +114,7 @@ async fn try_group(
                 mistakes.push(Mistake::new(ctx.access(), &ctx.run, cause, restarts).await?);
             }
             None if ctx.cluster().node_lifecycle().is_err() => {
-                let why = Finding::message("nodes of this cluster cannot be stopped");
+                let why = Finding::not_observed(NotObserved::NodesStay);
                 ctx.record(check(ctx, names::SYMPTOM_SHOWS, look.symptom).not_judged(why));
             }
             None => nodes.push(outage(ctx)?),

@@ -9,6 +9,7 @@ use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
+use gauntlet_core::finding::{NotObserved, VolumeState};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -46,23 +47,19 @@ pub async fn judge(
         }
         last = Some(result);
     }
-    Ok(last.unwrap_or_else(|| check.unknown(Finding::message("there is no claim"))))
+    Ok(last.unwrap_or_else(|| check.unknown(Finding::not_observed(NotObserved::NoClaim))))
 }
 
 /// `owner` and `stranger` are why the API server refuses a pod that may have the volume and one that may not.
 fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, stranger: Option<String>) -> CheckResult {
+    let policy = policy.to_owned();
     match (owner, stranger, engine) {
-        (Some(why), ..) => {
-            check.unknown(Finding::message(format!("a pod that may mount the volume is refused, too: {why}")))
-        }
+        (Some(message), ..) => check.unknown(Finding::not_observed(NotObserved::OwnerRefused { message })),
         (None, Some(why), _) => check.held(Finding::message(why)),
-        (None, None, Engine::Works) => check.broken(Finding::message(format!("{policy} lets it through"))),
-        (None, None, Engine::Absent) => check.not_judged(Finding::message(format!(
-            "this cluster has no policy engine that keeps {policy}: only its text can be compared, by \
-             deployment.conformance"
-        ))),
-        (None, None, Engine::WithoutPolicy) => {
-            check.broken(Finding::message(format!("there is no {policy}, and nothing else refuses it")))
+        (None, None, Engine::Absent) => check.not_judged(Finding::not_observed(NotObserved::NoPolicyEngine { policy })),
+        (None, None, Engine::Works | Engine::WithoutPolicy) => {
+            let policy_exists = engine == Engine::Works;
+            check.broken(Finding::Volume { state: VolumeState::Open { policy, policy_exists } })
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::own::OwnVolumes;
 use super::{class, difference, differing, one_of_each_class};
 use gauntlet_cluster::access::RUN_LABEL;
-use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::finding::{PropertyDifference, VolumeState};
 use gauntlet_core::{Check, CheckResult, Error, Finding};
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use kube::ResourceExt;
@@ -83,7 +83,7 @@ async fn outlive(
     let released = own.ctx.poll_until("the volume to be released", RELEASED_WITHIN, || released(own, volume)).await;
     match released {
         Ok(true) => {}
-        Ok(false) => return Ok(Some(check.broken(Finding::message("the volume was deleted with its claim")))),
+        Ok(false) => return Ok(Some(check.broken(Finding::Volume { state: VolumeState::Deleted }))),
         Err(late) => return Ok(Some(check.unknown(late.finding(None)))),
     }
     let heir = heir(claim);
@@ -96,8 +96,9 @@ async fn outlive(
     }
     Ok(match own.read(&heir, NOTE).await? {
         Some(text) if text == claim => None,
-        Some(text) => Some(check.broken(Finding::message(format!("a file has {text:?} in place of {claim:?}")))),
-        None => Some(check.broken(Finding::message("the volume is there, and its files are not"))),
+        read => {
+            Some(check.broken(Finding::Volume { state: VolumeState::DataLost { written: claim.to_owned(), read } }))
+        }
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::own::OwnVolumes;
 use super::{difference, differing, one_of_each_class};
-use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::finding::{NotObserved, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Error, Finding};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
@@ -34,7 +34,7 @@ pub async fn judge(
         return Ok(differing(check, differences));
     }
     let [first, second, ..] = own.ctx.cluster().workers() else {
-        return Ok(check.unknown(Finding::message("it takes two nodes to share a volume, and there is one")));
+        return Ok(check.unknown(Finding::not_observed(NotObserved::OneNode)));
     };
     for (class, like) in one_of_each_class(claims).into_iter().enumerate() {
         match share(own, like, &format!("shared-{number}-{class}"), [first, second]).await? {

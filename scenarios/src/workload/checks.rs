@@ -311,7 +311,7 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
         // Proxies answer for hosts that they do not serve, too.
-        ctx.record(check.broken(Finding::message(format!("{}: {why}", endpoint.url))));
+        ctx.record(check.broken(Finding::NoAnswer { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
     let is_of_it = is_of(endpoint);
@@ -328,7 +328,7 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
         let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
         check.broken(Finding::FailedRequests { failed, of: all, limit_percent })
     } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
-        check.broken(Finding::message(format!("{}: {error}", endpoint.url)))
+        check.broken(Finding::NoAnswer { url: endpoint.url.clone(), message: error })
     } else {
         check.unknown(Finding::insufficient(Shortfall::NoHistory { client: endpoint.name.clone() }))
     });

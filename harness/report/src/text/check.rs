@@ -256,6 +256,9 @@ pub fn finding(finding: &Finding) -> String {
     match finding {
         Finding::AsExpected => "as expected".to_owned(),
         Finding::Message { text } => text.clone(),
+        Finding::Volume { state } => super::volume::volume(state),
+        Finding::NoRollback { is_paused: true } => "it is paused".to_owned(),
+        Finding::NoRollback { is_paused: false } => "no rollout history found".to_owned(),
         Finding::Took { us, limit_us } => format!("after {}{}", seconds(*us), allowed(*limit_us)),
         Finding::TimedOut { after_us, limit_us, last_seen } => {
             let last_seen = last_seen.as_ref().map_or(String::new(), |seen| format!("; last seen: {seen}"));
@@ -569,6 +572,9 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             )
         }
         (names::SERVICE_ANSWERS, Finding::Message { text }) => format!("the Service {of} does not answer: {text}"),
+        (names::SERVICE_ANSWERS, Finding::NoAnswer { url, message }) => {
+            format!("the Service {of} does not answer: {url}: {message}")
+        }
         (names::EVICTED_PODS_RETURN, Finding::Message { text }) => {
             format!("not all pods of {of} were ready again after the evictions: {text}")
         }

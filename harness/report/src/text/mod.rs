@@ -12,6 +12,7 @@
 //! - [`not_observed`]: why nothing can be said
 //! - [`promise`]: what was said of promises, and why nothing was
 //! - [`startup`]: why a workload does not start
+//! - [`volume`]: what a volume does other than promised
 //! - [`words`]: numbers and times
 
 pub mod anomaly;
@@ -25,4 +26,5 @@ pub mod not_observed;
 pub mod promise;
 pub mod startup;
 pub mod verdict;
+pub mod volume;
 pub mod words;

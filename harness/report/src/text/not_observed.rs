@@ -46,6 +46,23 @@ pub fn not_observed(reason: &NotObserved) -> String {
             return format!("the job {job} still runs, and a stand-in has a part in it: the real program may end it");
         }
         NotObserved::UndeclaredPorts { ports } => return undeclared(ports),
+        NotObserved::NoClaim => "there is no claim",
+        NotObserved::OneNode => "it takes two nodes, and there is one",
+        NotObserved::OwnerRefused { message } => {
+            return format!("a pod that may mount the volume is refused, too: {message}");
+        }
+        NotObserved::NoPolicyEngine { policy } => {
+            return format!(
+                "this cluster has no policy engine that keeps {policy}: only its text can be compared, by deployment.conformance"
+            );
+        }
+        NotObserved::NoNodeToDrain => "no node that may be drained runs pods of the deployment",
+        NotObserved::NodesStay => "nodes of this cluster cannot be stopped",
+        NotObserved::NoOtherRelease => "there is no other release of the images that run on this cluster",
+        NotObserved::ConfigurationInUse { workload } => {
+            return format!("only {workload} itself could tell which configuration it uses");
+        }
+        NotObserved::NothingToChange => "nothing was there before that could have changed",
         NotObserved::NoEndpoint => "the contract names no endpoint of it",
         NotObserved::OneReadyPod => "its Service has one ready pod, to which every client comes",
         NotObserved::SlowRequests { sent, within_us, per_second } => {

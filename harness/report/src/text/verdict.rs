@@ -2,6 +2,7 @@
 
 use super::anomaly;
 use super::check::{detail, title};
+use super::not_observed::not_observed;
 use super::words::list;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Finding, Observations, Outcome, Proof, Verdict};
@@ -90,13 +91,14 @@ fn finding_of_control(finding: &Finding) -> String {
 pub fn skipped(reason: &SkipReason) -> String {
     match reason {
         SkipReason::NotApplicable { message } => message.clone(),
-        SkipReason::NotJudged { stand_ins, jobs, others } => {
+        SkipReason::NotJudged { stand_ins, jobs, reasons, others } => {
             let programs = stand_ins.then(|| "stand-ins ran, and only the real programs could tell".to_owned());
             let jobs: Vec<String> = jobs.iter().cloned().collect();
             let (number, names) = (if jobs.len() == 1 { "job" } else { "jobs" }, list(&jobs));
             let time =
                 (!jobs.is_empty()).then(|| format!("{number} {names} had not ended, and only more time could tell"));
-            programs.into_iter().chain(time).chain(others.iter().cloned()).collect::<Vec<String>>().join("; ")
+            let others = reasons.iter().map(not_observed).chain(others.iter().cloned());
+            programs.into_iter().chain(time).chain(others).collect::<Vec<String>>().join("; ")
         }
         SkipReason::MissingCapabilities { provider, capabilities } => {
             let missing = capabilities.iter().map(|missing| match &missing.message {
@@ -154,7 +156,7 @@ mod tests {
             (false, &[], &["no policy engine"], "no policy engine"),
         ] {
             let [jobs, others] = [jobs, others].map(|all| all.iter().map(|it: &&str| (*it).to_owned()).collect());
-            assert_eq!(skipped(&SkipReason::NotJudged { stand_ins, jobs, others }), expected);
+            assert_eq!(skipped(&SkipReason::NotJudged { stand_ins, jobs, reasons: vec![], others }), expected);
         }
     }
 
