@@ -1,5 +1,6 @@
 //! The rendered copies of overlays are what the overlays render to. `GAUNTLET_BLESS=1` writes them anew.
 
+use gauntlet_cluster::host;
 use gauntlet_cluster::render::{self, Renderer};
 use gauntlet_core::yaml;
 use gauntlet_systems as systems;
@@ -7,13 +8,13 @@ use gauntlet_systems as systems;
 #[tokio::main(flavor = "current_thread")]
 async fn rendered_copies_are_current() {
     live_test::require(render::find_renderer().await.is_ok(), "needs kustomize or a recent kubectl");
+    live_test::require(host::ensure_helm(false).await.is_ok(), "needs Helm");
     let mut compared = 0;
     for system in systems::names().unwrap() {
         let found = systems::load(&system).unwrap();
         for (name, overlay) in &found.contract.overlays {
             let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else { continue };
-            let source = found.folder.join(&overlay.path.value);
-            let rendered = render::render(&source, None).await.unwrap_or_else(|trouble| panic!("{trouble}"));
+            let rendered = render::overlay(&found.folder, overlay).await.unwrap_or_else(|trouble| panic!("{trouble}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");
             if std::env::var_os("GAUNTLET_BLESS").is_some() {
                 bless(&copy, &rendered.objects);

@@ -1,7 +1,7 @@
 //! Charts of Helm, as `helm install` applies them: rendered by Helm itself, each object with its template.
 
 use crate::host::pypi;
-use crate::render::{self, Renderer};
+use crate::render::{self, Rendered, Renderer};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
@@ -17,12 +17,35 @@ const HOOK: &str = "helm.sh/hook";
 /// Hooks of an installation. Those of upgrades, rollbacks, deletions and tests are no part of what is deployed.
 const INSTALLED: [&str; 3] = ["pre-install", "post-install", "crd-install"];
 
+/// How the names of kinds end that live in no namespace.
+const OF_CLUSTER: [&str; 6] =
+    ["Namespace", "CustomResourceDefinition", "PersistentVolume", "Class", "WebhookConfiguration", "APIService"];
+
 /// A rendered chart.
 #[derive(Debug)]
 pub struct Chart {
     pub name: String,
     pub documents: Vec<Document>,
     pub by: Renderer,
+}
+
+impl Chart {
+    /// Its objects, as `helm install --namespace` places them. The API ignores a namespace on what lives in none, so only the usual
+    /// kinds of that sort are told apart.
+    pub fn installed_in(self, namespace: Option<&str>) -> Rendered {
+        let mut objects: Vec<Value> = self.documents.into_iter().flat_map(|document| document.objects).collect();
+        for object in &mut objects {
+            let kind = object["kind"].as_str().unwrap_or_default();
+            let is_of_cluster = kind.starts_with("Cluster") || OF_CLUSTER.iter().any(|end| kind.ends_with(end));
+            let metadata = object.get_mut("metadata").and_then(Value::as_object_mut);
+            if let (Some(namespace), Some(metadata), false) = (namespace, metadata, is_of_cluster)
+                && metadata.get("namespace").and_then(Value::as_str).is_none_or(str::is_empty)
+            {
+                metadata.insert("namespace".to_owned(), namespace.into());
+            }
+        }
+        Rendered { objects, by: self.by }
+    }
 }
 
 /// What a template came to.
@@ -134,5 +157,17 @@ mod tests {
     fn a_template_that_makes_no_object_is_named() {
         let error = documents("shop", "---\n# Source: shop/templates/a.yaml\nport: 80\n").unwrap_err();
         assert!(error.message.starts_with("shop/templates/a.yaml: "), "{error}");
+    }
+
+    #[test]
+    fn objects_without_a_namespace_get_that_of_the_release() {
+        let of = |kind: &str, namespace: Option<&str>| serde_json::json!({"kind": kind, "metadata": {"namespace": namespace}});
+        let objects =
+            vec![of("Service", None), of("Secret", Some("other")), of("ClusterRole", None), of("StorageClass", None)];
+        let documents = vec![Document { template: PathBuf::new(), text: String::new(), objects }];
+        let chart = Chart { name: "shop".to_owned(), documents, by: Renderer::Helm { version: "3".to_owned() } };
+        let placed = chart.installed_in(Some("shop")).objects;
+        let namespaces: Vec<Option<&str>> = placed.iter().map(|it| it["metadata"]["namespace"].as_str()).collect();
+        assert_eq!(namespaces, [Some("shop"), Some("other"), None, None]);
     }
 }

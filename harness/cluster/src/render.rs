@@ -1,5 +1,7 @@
-//! From an overlay to objects: kustomize, kubectl's kustomize, or the rendered copy in the repository.
+//! From an overlay to objects: kustomize, kubectl's kustomize, Helm, or the rendered copy in the repository.
 
+use crate::chart;
+use gauntlet_core::contract::model::Overlay;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, suggest, yaml};
 use serde_json::Value;
@@ -43,6 +45,30 @@ impl std::fmt::Display for Renderer {
 pub struct Rendered {
     pub objects: Vec<Value>,
     pub by: Renderer,
+}
+
+/// Renders an overlay of the contract in `folder`. Its copy is used where no program can render.
+///
+/// # Errors
+/// As [`render`] and [`chart::render`]; or it has what only charts have, and is none.
+pub async fn overlay(folder: &Path, overlay: &Overlay) -> Result<Rendered, Error> {
+    let path = folder.join(&overlay.path.value);
+    let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
+    if !chart::is_chart(&path) {
+        if path.exists() && (overlay.namespace.is_some() || !overlay.values.is_empty()) {
+            let message = format!("`values` and `namespace` are for Helm charts, and {} is none", path.display());
+            return Err(Error::input(message).hint("take them out of the overlay in the contract"));
+        }
+        return render(&path, copy.as_deref()).await;
+    }
+    if let Some(copy) = copy.filter(|copy| copy.is_file())
+        && find_helm().await.is_err()
+    {
+        return read(&copy);
+    }
+    let values: Vec<PathBuf> = overlay.values.iter().map(|file| folder.join(file)).collect();
+    let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
+    Ok(chart::render(&path, &values, namespace).await?.installed_in(namespace))
 }
 
 /// Renders a kustomization folder or reads a manifest. `copy` is used where no program can render.

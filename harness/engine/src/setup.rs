@@ -171,10 +171,7 @@ impl System {
         let overlay = self.known_deployment()?.overlay;
         let rendered = match &self.mutant {
             Some(mutant) => render::render(mutant, None).await,
-            None => {
-                let copy = overlay.rendered.as_ref().map(|copy| self.folder.join(&copy.value));
-                render::render(&self.folder.join(&overlay.path.value), copy.as_deref()).await
-            }
+            None => render::overlay(&self.folder, overlay).await,
         };
         with_objects(&self.overlay, rendered?)
     }

@@ -63,7 +63,7 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
                 "--namespace is for manifests alone, and {named} has its namespaces in its contract"
             )));
         }
-        return with_contract(named, arguments);
+        return with_contract(named, arguments).await;
     }
     if named != STANDARD_INPUT && !Path::new(named).exists() {
         return Err(unknown(named));
@@ -142,11 +142,15 @@ pub fn check_expectation(id: &str) -> Result<(), Error> {
     Err(suggest::sentence(id, known).into_iter().fold(error, Error::hint))
 }
 
-fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error> {
+async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error> {
     let found = systems::load(name)?;
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.folder, id)).transpose()?;
     let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
-    let overlay = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?.overlay_name.to_owned();
+    let deployment = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?;
+    if deployment.overlay.rendered.is_none() {
+        ensure_renderer(&found.folder.join(&deployment.overlay.path.value), arguments.no_install).await?;
+    }
+    let overlay = deployment.overlay_name.to_owned();
     Ok(System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder)))
 }
 

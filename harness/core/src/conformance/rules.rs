@@ -8,7 +8,7 @@ use crate::proposal::pods;
 use serde_json::Value;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
-    let (deployment, contract) = (context.deployment, context.deployment.contract);
+    let deployment = context.deployment;
     let budgets = deployment.budgets().filter_map(|budget| {
         context.result("disruption-budget", &budget.name.value, Some(&budget.promise), of_budget(context, budget))
     });
@@ -18,7 +18,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let quotas = deployment.quotas().filter_map(|quota| {
         context.result("quota", &quota.name.value, quota.promise.as_ref(), of_quota(context, quota))
     });
-    let limits = contract.limits.iter().filter_map(|limits| {
+    let limits = deployment.limits().filter_map(|limits| {
         context.result("default-limits", &limits.namespace.value, limits.promise.as_ref(), of_limits(context, limits))
     });
     budgets.chain(autoscalers).chain(quotas).chain(limits).collect()

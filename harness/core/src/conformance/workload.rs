@@ -49,7 +49,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     };
     let unlisted: Vec<Found<'_>> = all.filter(|found| !is_listed(found)).collect();
     let mut results = Vec::new();
-    for promised in context.deployment.contract.security.iter().filter(|security| security.unlisted) {
+    for promised in context.deployment.security_of_unlisted() {
         results.extend(unlisted.iter().filter_map(|found| {
             context.result("security", found.name, promised.promise.as_ref(), keeps_to(context, promised, found))
         }));

@@ -6,14 +6,14 @@ use super::migration::Migration;
 use super::model::{Contract, Only, Overlay, Promise, Ref};
 use super::object::ObjectFields;
 use super::objective::{Consensus, Failover, Pipeline, Serving};
-use super::policy::{Autoscaler, Budget, Ingress, Monitoring, Nodes, Quorum, Quota};
+use super::policy::{Autoscaler, Budget, Ingress, Limits, Monitoring, Nodes, Quorum, Quota};
 use super::prerequisites::{Certificate, Claim, Secret};
 use super::procedure::Procedure;
 use super::store::{Backup, Connections, Store};
 use super::tokens::TokenCheck;
 use super::troubleshooting::Symptom;
 use super::volumes::VolumePromise;
-use super::workload::Workload;
+use super::workload::{Security, Workload};
 use crate::manifests::endpoint::Endpoint;
 
 /// A contract seen through one of its overlays.
@@ -92,6 +92,7 @@ impl<'a> Deployment<'a> {
         secrets: |c| &c.prerequisites.secrets => Secret;
         claims: |c| &c.prerequisites.claims => Claim;
         autoscalers: |c| &c.autoscalers => Autoscaler;
+        limits: |c| &c.limits => Limits;
         quotas: |c| &c.quotas => Quota;
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
@@ -99,6 +100,12 @@ impl<'a> Deployment<'a> {
         procedures: |c| &c.procedures => Procedure;
         promises: |c| &c.promises => Promise;
         accepted_failures: |c| &c.accepted => AcceptedFailure;
+    }
+
+    /// Security contexts that also pods have to keep to which the contract does not list, where their promise is made.
+    pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
+        let is_promised = move |id: &Ref| self.promises().any(|promise| promise.id.value == id.value);
+        self.contract.security.iter().filter(move |it| it.unlisted && it.promise.as_ref().is_none_or(is_promised))
     }
 
     pub fn monitoring(self) -> Option<&'a Monitoring> {

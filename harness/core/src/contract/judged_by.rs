@@ -44,7 +44,7 @@ impl Deployment<'_> {
         let contexts = self.workloads().filter_map(|workload| workload.security.as_ref());
         let security = contexts.filter_map(|name| contract.security.iter().find(|it| it.name.value == name.value));
         let security = security.flat_map(|it| [CONFORMANCE, "security.pods"].map(|name| (it.promise.as_ref(), name)));
-        let unlisted = contract.security.iter().filter(|it| it.unlisted).map(|it| (it.promise.as_ref(), CONFORMANCE));
+        let unlisted = self.security_of_unlisted().map(|it| (it.promise.as_ref(), CONFORMANCE));
         let replicas = self.workloads().filter(|workload| workload.replicas_in.contains_key(self.overlay_name));
         let replicas = replicas.map(|workload| (workload.replicas_promise.as_ref(), CONFORMANCE));
         let network = contract.network.iter();

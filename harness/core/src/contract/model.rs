@@ -121,9 +121,15 @@ impl Contract {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Overlay {
-    /// A kustomization folder or one manifest, relative to the contract.
+    /// A kustomization folder, a Helm chart or one manifest, relative to the contract.
     pub path: Located<String>,
-    /// The same, rendered, for machines without kustomize; relative to the contract.
+    /// Of a chart: files of values, relative to the contract. Later ones win.
+    #[serde(default)]
+    pub values: Vec<String>,
+    /// Of a chart: the namespace of its release, and of its objects that name none. Else `default`.
+    #[serde(default)]
+    pub namespace: Option<Ref>,
+    /// The same, rendered, for machines without kustomize or Helm; relative to the contract.
     #[serde(default)]
     pub rendered: Option<Located<String>>,
     /// What a reader has to know of every result from it, such as that it stands for something else.

@@ -62,6 +62,8 @@ pub struct Limits {
     pub default: Resources,
     #[serde(default)]
     pub promise: Option<Ref>,
+    #[serde(default)]
+    pub overlays: Only,
 }
 
 /// The nodes that everything has to fit on. Amounts are in the notation of Kubernetes.

@@ -72,6 +72,7 @@ fn overlays(findings: &mut Findings<'_>) {
         .chain(c.volumes.iter().map(|x| &x.overlays))
         .chain(c.connections.iter().map(|x| &x.overlays))
         .chain(c.quotas.iter().map(|x| &x.overlays))
+        .chain(c.limits.iter().map(|x| &x.overlays))
         .chain(c.autoscalers.iter().map(|x| &x.overlays))
         .chain(c.ingresses.iter().map(|x| &x.overlays))
         .chain(c.objects.iter().map(|x| &x.overlays))
@@ -187,6 +188,7 @@ fn namespaces_and_prerequisites(findings: &mut Findings<'_>) {
         .chain(c.volumes.iter().map(|x| &x.namespace))
         .chain(c.troubleshooting.iter().filter_map(|x| x.cause.as_ref()).map(|cause| &cause.namespace))
         .chain(c.migrations.iter().map(|x| &x.namespace))
+        .chain(c.overlays.values().filter_map(|x| x.namespace.as_ref()))
         .chain(c.limits.iter().map(|x| &x.namespace));
     for namespace in used {
         findings.known("namespace", namespace, &namespaces);
