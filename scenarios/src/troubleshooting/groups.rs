@@ -1,6 +1,7 @@
 //! Which symptoms are produced at the same time: those that do not disturb each other, so that their waits are one. Pure.
 
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
 use std::collections::BTreeSet;
 
@@ -9,7 +10,8 @@ const AT_ONCE: usize = 3;
 
 /// Groups of symptoms, each in the order of the contract. Those that affect everything come last, by themselves.
 pub fn groups(deployment: Deployment<'_>) -> Vec<Vec<&Symptom>> {
-    let (alone, others): (Vec<&Symptom>, Vec<&Symptom>) = deployment.troubleshooting().partition(|it| is_alone(it));
+    let (alone, others): (Vec<&Symptom>, Vec<&Symptom>) =
+        deployment.troubleshooting().partition(|it| is_alone(deployment, it));
     let mut groups: Vec<(BTreeSet<&str>, Vec<&Symptom>)> = Vec::new();
     for symptom in others {
         let touched = touched(deployment, symptom);
@@ -25,9 +27,20 @@ pub fn groups(deployment: Deployment<'_>) -> Vec<Vec<&Symptom>> {
     groups.into_iter().map(|(_, group)| group).chain(alone.into_iter().map(|symptom| vec![symptom])).collect()
 }
 
-/// A store with fewer members and a node that is stopped are noticed by others.
-fn is_alone(symptom: &Symptom) -> bool {
-    symptom.cause.as_ref().is_none_or(|cause| cause.kind == CauseKind::StatefulSet)
+/// A store with fewer members, another Service or another job to form it, and a node that is stopped are noticed by others.
+fn is_alone(deployment: Deployment<'_>, symptom: &Symptom) -> bool {
+    let Some(cause) = &symptom.cause else { return true };
+    let is_of_store = |store: &Store| match cause.kind {
+        CauseKind::Service => {
+            let service = deployment.workload(&store.workload).and_then(|workload| workload.service.as_deref());
+            !cause.spec.is_null() && service == Some(cause.name.as_str())
+        }
+        CauseKind::Job => {
+            !cause.creates.is_empty() && store.init_job.as_ref().is_some_and(|job| job.value == cause.name.value)
+        }
+        _ => false,
+    };
+    cause.kind == CauseKind::StatefulSet || deployment.stores().any(is_of_store)
 }
 
 /// The names of workloads and other objects that a cause changes or a sign depends on.

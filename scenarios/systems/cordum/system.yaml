@@ -14,6 +14,11 @@ overlays:
     path: deploy/k8s/production
     rendered: rendered/production.yaml
     default: true
+  helm:
+    path: deploy/cordum-helm
+    values: [deploy/helm-values.yaml]
+    namespace: cordum
+    rendered: rendered/helm.yaml
 
 promises:
   - id: inventory
@@ -27,18 +32,23 @@ promises:
   - id: security.hardened
     says: Service pods run as non-root user 65532 with a read-only root and without privilege escalation
     reference: cordum.md, 1. Base Manifests, Security Defaults
+    overlays: [base, local, production]
   - id: security.token
     says: No pod has a token for the Kubernetes API, and their account has no rights there
     reference: cordum.md, 1. Base Manifests, ServiceAccount
+    overlays: [base, local, production]
   - id: quota
     says: The namespace keeps to its quota
     reference: cordum.md, 1. Base Manifests, Resource Quotas
+    overlays: [base, local, production]
   - id: limits
     says: Containers that ask for nothing get 100m/128Mi and 500m/256Mi
     reference: cordum.md, 1. Base Manifests, Resource Quotas
+    overlays: [base, local, production]
   - id: secrets
     says: Every secret of the table exists with its keys
     reference: cordum.md, 3. Secrets Management, Required Secrets
+    overlays: [base, local, production]
   - id: nats.cluster
     says: Three NATS servers with JetStream form one cluster over mutual TLS
     reference: cordum.md, 4. NATS Clustering, Configuration
@@ -99,6 +109,7 @@ promises:
     says: Several schedulers share the work through Redis locks; no job runs twice
     reference: cordum.md, 9. Scaling, Scaling Recommendations
     enforcedBy: cordum-scheduler
+    overlays: [base, local, production]
   - id: redis.backup
     says: An RDB snapshot of Redis is taken every hour
     reference: cordum.md, 10. Backups, Redis Backup
@@ -118,6 +129,7 @@ promises:
   - id: settings
     says: Every ConfigMap of the table is mounted where it says
     reference: cordum.md, 1. Base Manifests, ConfigMaps
+    overlays: [base, local, production]
   - id: settings.reload
     says: Deleting the cached configuration makes the services read it again
     reference: cordum.md, 12. Troubleshooting, Useful Commands
@@ -126,18 +138,33 @@ promises:
     says: Rolling updates replace pods one after the other, and can be taken back
     reference: cordum.md, 11. Upgrade Procedures, Rolling Updates; Rollback
     expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
+  - id: helm.values
+    says: Without other values, images have the tag v0.9.7, and the gateway allows 50 requests a second and has no logins of users
+    reference: cordum.md, 13. Helm Charts, Key values.yaml Overrides
+    overlays: [helm]
+  - id: helm.persistence
+    says: With persistence enabled, the bundled NATS and Redis keep their data on claims
+    reference: cordum.md, 13. Helm Charts, Install
+    overlays: [helm]
+  - id: helm.ingress
+    says: With the ingress enabled, one of the class that is named routes to gateway and dashboard
+    reference: cordum.md, 13. Helm Charts, Install
+    overlays: [helm]
   # One for each row of the two tables.
   - id: troubleshooting.image
     says: A missing image shows as ImagePullBackOff, which the right image ends
     reference: cordum.md, 12. Troubleshooting, Common Issues
+    overlays: [base, local, production]
   - id: troubleshooting.api-key
     says: Without the secret API_KEY the gateway is in CrashLoopBackOff, until cordum-api-key is created
     reference: cordum.md, 12. Troubleshooting, Common Issues
+    overlays: [base, local, production]
   - id: troubleshooting.scheduler
     says: A scheduler that cannot reach NATS or Redis is in CrashLoopBackOff, until it can
     reference: cordum.md, 12. Troubleshooting, Common Issues
     # It decides itself whether it ends or waits.
     enforcedBy: cordum-scheduler
+    overlays: [base, local, production]
   - id: troubleshooting.init-job
     says: The init job of Redis is stuck while not all six pods are ready, and ends once they are and it runs again
     reference: cordum.md, 12. Troubleshooting, Common Issues
@@ -149,6 +176,7 @@ promises:
   - id: troubleshooting.memory
     says: A memory limit that is too low shows as OOMKilled, which a higher one ends
     reference: cordum.md, 12. Troubleshooting, Common Issues
+    overlays: [base, local, production]
   - id: troubleshooting.scraping
     says: A ServiceMonitor is not scraped where the Service lacks its label, until that is applied
     reference: cordum.md, 12. Troubleshooting, Common Issues
@@ -165,13 +193,10 @@ promises:
     says: The init job cannot connect to Redis while pods are not ready
     reference: cordum.md, 5. Redis Clustering, Troubleshooting Init Failures
     overlays: [production]
-  # Nothing judges the next two. The job first waits for an answer of every node, as the guide has it, so a name that does not resolve
-  # keeps it from ever coming to this error (finding 38).
   - id: troubleshooting.init-address
     says: The init job calls node addresses invalid where the headless Service is missing
     reference: cordum.md, 5. Redis Clustering, Troubleshooting Init Failures
     overlays: [production]
-  # This takes a `redis-cli --cluster create` that was interrupted half-way: no mistake in an object leaves nodes like that.
   - id: troubleshooting.init-partial
     says: Nodes do not agree about the configuration after a partial init, until all pods are deleted and the job runs again
     reference: cordum.md, 5. Redis Clustering, Troubleshooting Init Failures
@@ -228,6 +253,7 @@ prerequisites:
       namespace: cordum
       values:
         API_KEY: {random-hex: 32}
+      overlays: [base, local, production]
     - name: cordum-admin-creds
       namespace: cordum
       optional: true
@@ -235,6 +261,7 @@ prerequisites:
         CORDUM_ADMIN_USERNAME: {literal: admin}
         CORDUM_ADMIN_PASSWORD: {random-hex: 24}
         CORDUM_ADMIN_EMAIL: {literal: admin@cordum.example.com}
+      overlays: [base, local, production]
     - name: cordum-redis-secret
       namespace: cordum
       values:
@@ -279,7 +306,7 @@ security:
 
 # What needs the Kubernetes API is to get an account of its own.
 access:
-  - {account: cordum, namespace: cordum, may: [], promise: security.token}
+  - {account: cordum, namespace: cordum, may: [], promise: security.token, overlays: [base, local, production]}
 
 workloads:
   - name: nats
@@ -322,6 +349,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-safety-kernel
     kind: Deployment
     namespace: cordum
@@ -338,6 +366,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-scheduler
     kind: Deployment
     namespace: cordum
@@ -354,6 +383,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-api-gateway
     kind: Deployment
     namespace: cordum
@@ -372,6 +402,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-workflow-engine
     kind: Deployment
     namespace: cordum
@@ -386,6 +417,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-dashboard
     kind: Deployment
     namespace: cordum
@@ -400,6 +432,7 @@ workloads:
     spread: true
     spreadIn: [production]
     promise: inventory
+    overlays: [base, local, production]
   - name: cordum-nats
     kind: StatefulSet
     namespace: cordum
@@ -457,6 +490,79 @@ workloads:
     replicas: 1
     security: hardened
     promise: nats.backup
+  # The chart has the same services. Of their probes, resources and users its chapter says nothing.
+  - name: nats
+    kind: Deployment
+    namespace: cordum
+    labels: {app: nats}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: client, port: 4222}]
+    service: nats
+    promise: inventory
+  - name: redis
+    kind: Deployment
+    namespace: cordum
+    labels: {app: redis}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: client, port: 6379}]
+    service: redis
+    promise: inventory
+  - name: cordum-context-engine
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-context-engine}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: grpc, port: 50070}]
+    service: cordum-context-engine
+    promise: inventory
+  - name: cordum-safety-kernel
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-safety-kernel}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: grpc, port: 50051}]
+    service: cordum-safety-kernel
+    promise: inventory
+  - name: cordum-scheduler
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-scheduler}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: metrics, port: 9090}]
+    service: cordum-scheduler
+    promise: inventory
+  - name: cordum-api-gateway
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-api-gateway}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: grpc, port: 8080}, {name: http, port: 8081}, {name: metrics, port: 9092}]
+    service: cordum-api-gateway
+    promise: inventory
+  - name: cordum-workflow-engine
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-workflow-engine}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: http, port: 9093}]
+    service: cordum-workflow-engine
+    promise: inventory
+  - name: cordum-dashboard
+    kind: Deployment
+    namespace: cordum
+    labels: {app: cordum-dashboard}
+    overlays: [helm]
+    replicas: 1
+    ports: [{name: http, port: 8080}]
+    service: cordum-dashboard
+    promise: inventory
 
 stores:
   - name: redis
@@ -498,21 +604,21 @@ stores:
     durabilityPromise: nats.durability
     overlays: [production]
 
-  # The guide promises nothing of these two: their data is gone with their pods.
+  # The guide promises nothing of these two. Without the chart's claims, their data is gone with their pods.
   - name: redis
     kind:
       redis: {appendOnly: false}
     workload: redis
     port: 6379
     endpoints: [redis.cordum.svc:6379]
-    overlays: [base, local]
+    overlays: [base, local, helm]
   - name: nats
     kind:
       nats-jetstream: {servers: 1, streamReplicas: 1, streams: [CORDUM_SYS, CORDUM_JOBS], syncInterval: 1s}
     workload: nats
     port: 4222
     endpoints: [nats.cordum.svc:4222]
-    overlays: [base, local]
+    overlays: [base, local, helm]
 
 quorums:
   - workload: cordum-nats
@@ -745,11 +851,13 @@ quotas:
       services: "20"
       persistentvolumeclaims: "10"
     promise: quota
+    overlays: [base, local, production]
 
 limits:
   - namespace: cordum
     default: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 256Mi}
     promise: limits
+    overlays: [base, local, production]
 
 # Findings of FINDINGS.md.
 accepted:
@@ -783,6 +891,12 @@ accepted:
   - promise: troubleshooting.api-key
     check: troubleshooting.symptoms/symptom-shows
     reason: a container whose Secret lacks the key is never created, so it cannot crash (finding 37)
+  - promise: troubleshooting.init-address
+    check: troubleshooting.symptoms/symptom-shows
+    reason: the job waits for an answer of every node first, which a name without an address never gives (finding 38)
+  - promise: troubleshooting.init-partial
+    check: troubleshooting.symptoms/symptom-shows
+    reason: redis-cli refuses nodes that know each other before it compares what they say (finding 43)
 
 autoscalers:
   - {workload: cordum-api-gateway, min: 2, max: 10, cpuPercent: 70, memoryPercent: 80, promise: scaling, overlays: [production]}
@@ -796,6 +910,12 @@ ingresses:
       - {path: /, workload: cordum-dashboard, port: 8080}
     promise: ingress.dev
     overlays: [local]
+  - name: cordum
+    routes:
+      - {path: /api/v1, workload: cordum-api-gateway, port: 8081}
+      - {path: /, workload: cordum-dashboard, port: 8080}
+    promise: helm.ingress
+    overlays: [helm]
   - name: cordum
     host: cordum.example.com
     tls: cordum-ingress-tls
@@ -829,11 +949,13 @@ objects:
     namespace: cordum
     has: {spec: {template: {spec: {containers: [{env: [{name: API_KEY, valueFrom: {secretKeyRef: {name: cordum-api-key, key: API_KEY}}}]}]}}}}
     promise: secrets
+    overlays: [base, local, production]
   - kind: Deployment
     name: cordum-dashboard
     namespace: cordum
     has: {spec: {template: {spec: {containers: [{env: [{name: API_KEY, valueFrom: {secretKeyRef: {name: cordum-api-key, key: API_KEY}}}]}]}}}}
     promise: secrets
+    overlays: [base, local, production]
   - kind: ConfigMap
     name: cordum-nats-cluster-config
     namespace: cordum
@@ -885,14 +1007,17 @@ objects:
             containers: [{volumeMounts: [{name: pools, mountPath: /etc/cordum/pools.yaml}, {name: timeouts, mountPath: /etc/cordum/timeouts.yaml}]}]
             volumes: [{name: pools, configMap: {name: cordum-pools}}, {name: timeouts, configMap: {name: cordum-timeouts}}]
     promise: settings
+    overlays: [base, local, production]
   - kind: ResourceQuota
     namespace: cordum
     has: {spec: {hard: {pods: "50"}}}
     promise: quota
+    overlays: [base, local, production]
   - kind: Deployment
     namespace: cordum
     lacks: {spec: {template: {spec: {volumes: [{projected: {sources: [{serviceAccountToken: {path: "*token*"}}]}}]}}}}
     promise: security.token
+    overlays: [base, local, production]
   - kind: Deployment
     name: cordum-context-engine
     namespace: cordum
@@ -939,6 +1064,7 @@ objects:
             containers: [{volumeMounts: [{mountPath: /etc/cordum/safety.yaml}]}]
             volumes: [{configMap: {name: cordum-safety}}]
     promise: settings
+    overlays: [base, local, production]
   - kind: Deployment
     name: cordum-safety-kernel
     namespace: cordum
@@ -969,6 +1095,79 @@ objects:
     has: {data: {nats.conf: '*sync_interval: "1s"*'}}
     promise: nats.durability
     overlays: [production]
+  - kind: Deployment
+    name: cordum-context-engine
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-safety-kernel
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-scheduler
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-api-gateway
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-workflow-engine
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-dashboard
+    namespace: cordum
+    has: {spec: {template: {spec: {containers: [{image: "*:v0.9.7"}]}}}}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: cordum-api-gateway
+    namespace: cordum
+    has:
+      spec:
+        template:
+          spec: {containers: [{env: [{name: API_RATE_LIMIT_RPS, value: "50"}, {name: CORDUM_USER_AUTH_ENABLED, value: "false"}]}]}
+    promise: helm.values
+    overlays: [helm]
+  - kind: Deployment
+    name: nats
+    namespace: cordum
+    has:
+      spec:
+        template:
+          spec:
+            containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: nats}}]
+    promise: helm.persistence
+    overlays: [helm]
+  - kind: Deployment
+    name: redis
+    namespace: cordum
+    has:
+      spec:
+        template:
+          spec:
+            containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: redis}}]
+    promise: helm.persistence
+    overlays: [helm]
+  - kind: Ingress
+    name: cordum
+    namespace: cordum
+    has: {spec: {ingressClassName: nginx}}
+    promise: helm.ingress
+    overlays: [helm]
 
 monitoring:
   from: prometheus
@@ -1002,6 +1201,7 @@ pipelines:
     doneState: succeeded
     doneWithin: 30s
     promise: scheduler.locking
+    overlays: [base, local, production]
 
 # Rolling Updates begins with other image tags in the overlay: the run puts them there.
 procedures:
@@ -1060,6 +1260,7 @@ troubleshooting:
     cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
     seen: {status: CrashLoopBackOff}
     promise: troubleshooting.api-key
+    overlays: [base, local, production]
   - symptom: CrashLoopBackOff on scheduler
     cause:
       kind: Deployment
@@ -1068,6 +1269,7 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: scheduler, env: [{name: NATS_URL, value: "nats://no-such-service:4222"}]}]}}}
     seen: {status: CrashLoopBackOff}
     promise: troubleshooting.scheduler
+    overlays: [base, local, production]
   - symptom: ServiceMonitor not scraped
     cause: {kind: Service, name: cordum-redis, namespace: cordum, metadata: {labels: {app: null}}}
     seen: not-scraped
@@ -1081,6 +1283,7 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: dashboard, image: "registry.invalid/cordum-dashboard:v0.9.7"}]}}}
     seen: {status: ImagePullBackOff}
     promise: troubleshooting.image
+    overlays: [base, local, production]
   - symptom: OOMKilled
     cause:
       kind: Deployment
@@ -1090,6 +1293,7 @@ troubleshooting:
         template: {spec: {containers: [{name: context-engine, resources: {requests: {memory: 4Mi}, limits: {memory: 4Mi}}}]}}
     seen: {status: OOMKilled}
     promise: troubleshooting.memory
+    overlays: [base, local, production]
   # The certificate has the names of the servers, and not this one of their Service.
   - symptom: NATS connection refused
     cause:
@@ -1143,6 +1347,67 @@ troubleshooting:
       restarts: cordum-redis-cluster-init
     seen: {log: {workload: cordum-redis-cluster-init, has: Could not connect to Redis}}
     promise: troubleshooting.init-connection
+    overlays: [production]
+  # A Service that selects no pod has no names for pods, as one that is missing.
+  - symptom: ERR Invalid node address
+    cause:
+      kind: Service
+      name: cordum-redis
+      namespace: cordum
+      spec: {selector: {app: nobody}}
+      restarts: cordum-redis-cluster-init
+    seen: {log: {workload: cordum-redis-cluster-init, has: Invalid node address}}
+    promise: troubleshooting.init-address
+    overlays: [production]
+  # What an init leaves that was interrupted: nodes that know each other, and a slot without an owner. The pod gives the slot back when it
+  # is deleted, since the guide's fix does not (finding 43).
+  - symptom: ERR Nodes don't agree about configuration
+    cause:
+      kind: Job
+      name: cordum-redis-cluster-init
+      namespace: cordum
+      spec:
+        template:
+          spec:
+            initContainers:
+              - name: interrupted
+                image: redis:7.2
+                command:
+                  - sh
+                  - -c
+                  - |
+                    . /etc/redis/conf/cli.sh
+                    until ask -h cordum-redis-0.cordum-redis.cordum.svc CLUSTER INFO | grep -q '^cluster_slots_assigned:16383'; do
+                      for i in 0 1 2 3 4 5; do ask -h "cordum-redis-$i.cordum-redis.cordum.svc" CLUSTER DELSLOTS 0; done
+                      sleep 2
+                    done
+                env: &redis-password
+                  - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: cordum-redis-secret, key: REDIS_PASSWORD}}}
+                volumeMounts: &redis-client
+                  - {name: conf, mountPath: /etc/redis/conf}
+                  - {name: tls, mountPath: /etc/redis/tls}
+      creates:
+        - apiVersion: v1
+          kind: Pod
+          metadata: {name: cordum-redis-fix, namespace: cordum, labels: {app: redis-restore}}
+          spec:
+            containers:
+              - name: fix
+                image: redis:7.2
+                command:
+                  - sh
+                  - -c
+                  - |
+                    . /etc/redis/conf/cli.sh
+                    trap 'echo yes | cli --cluster fix cordum-redis-0.cordum-redis.cordum.svc:6379; exit' TERM
+                    sleep 1d & wait
+                env: *redis-password
+                volumeMounts: *redis-client
+            volumes:
+              - {name: conf, configMap: {name: cordum-redis-config}}
+              - {name: tls, secret: {secretName: cordum-client-tls}}
+    seen: {log: {workload: cordum-redis-cluster-init, has: "Nodes don't agree about configuration"}}
+    promise: troubleshooting.init-partial
     overlays: [production]
 
 steadyState:

@@ -1,0 +1,17 @@
+# The template does not read `ingress.className`.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: chart-forgets-the-class
+  annotations:
+    gauntlet.test/breaks: helm.ingress
+    gauntlet.test/overlay: helm
+resources:
+  - ../../../rendered/helm.yaml
+patches:
+  - target:
+      kind: Ingress
+      name: cordum
+    patch: |
+      - op: remove
+        path: /spec/ingressClassName
