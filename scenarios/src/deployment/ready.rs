@@ -325,9 +325,10 @@ impl Ready {
     }
 }
 
-/// Until every container has run for `least`, and its liveness probe has been tried.
+/// Until every container has run for `least`, and its liveness probe has been tried. Pods that have succeeded will not run again.
 fn watch_time(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp, least: Duration) -> Duration {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
+    let pods = pods.filter(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) != Some("Succeeded"));
     let times = pods.flat_map(|pod| {
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.map(|container| {

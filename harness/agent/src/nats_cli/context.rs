@@ -28,7 +28,7 @@ pub(super) struct Connection {
     #[arg(long = "tlscert", global = true)]
     cert: Option<String>,
     /// Our key; else NATS_KEY.
-    #[arg(long = "tlskey", global = true)]
+    #[arg(id = "tlskey", long = "tlskey", global = true)]
     key: Option<String>,
     /// A user, or a token where there is no password; else NATS_USER.
     #[arg(long, global = true)]
