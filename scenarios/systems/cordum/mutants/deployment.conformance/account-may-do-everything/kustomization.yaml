@@ -5,6 +5,7 @@ metadata:
   name: account-may-do-everything
   annotations:
     gauntlet.test/breaks: security.token
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/k8s/production
   - binding.yaml

@@ -5,6 +5,7 @@ metadata:
   name: api-key-in-a-configmap
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/k8s/production
 patches:

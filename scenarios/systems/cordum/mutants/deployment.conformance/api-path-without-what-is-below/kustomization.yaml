@@ -5,6 +5,7 @@ metadata:
   name: api-path-without-what-is-below
   annotations:
     gauntlet.test/breaks: ingress.production
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

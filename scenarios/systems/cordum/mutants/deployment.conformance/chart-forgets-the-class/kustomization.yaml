@@ -5,6 +5,7 @@ metadata:
   name: chart-forgets-the-class
   annotations:
     gauntlet.test/breaks: helm.ingress
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: helm
 resources:
   - ../../../rendered/helm.yaml

@@ -5,6 +5,7 @@ metadata:
   name: chart-lets-users-log-in
   annotations:
     gauntlet.test/breaks: helm.values
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: helm
 resources:
   - ../../../rendered/helm.yaml

@@ -5,6 +5,7 @@ metadata:
   name: chart-makes-a-claim-and-does-not-use-it
   annotations:
     gauntlet.test/breaks: helm.persistence
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: helm
 resources:
   - ../../../rendered/helm.yaml

@@ -5,6 +5,7 @@ metadata:
   name: container-brings-its-own-user
   annotations:
     gauntlet.test/breaks: security.hardened
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: context-engine-ready-once-it-listens
   annotations:
     gauntlet.test/breaks: inventory
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: dashboard-of-the-last-release
   annotations:
     gauntlet.test/breaks: images
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: dashboard-starts-without-its-key
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/secret
 resources:
   - ../../../deploy/k8s/production
 patches:

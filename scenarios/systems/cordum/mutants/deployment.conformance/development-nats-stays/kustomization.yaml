@@ -5,6 +5,7 @@ metadata:
   name: development-nats-stays
   annotations:
     gauntlet.test/breaks: inventory
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/k8s/production
   - nats.yaml

@@ -5,6 +5,7 @@ metadata:
   name: development-sends-http-to-grpc
   annotations:
     gauntlet.test/breaks: ingress.dev
+    gauntlet.test/check: deployment.conformance/ingress
     gauntlet.test/overlay: local
 resources:
   - ../../../deploy/k8s/local

@@ -5,6 +5,7 @@ metadata:
   name: gateway-never-scales-up
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

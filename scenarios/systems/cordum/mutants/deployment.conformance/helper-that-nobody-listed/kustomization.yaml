@@ -5,6 +5,7 @@ metadata:
   name: helper-that-nobody-listed
   annotations:
     gauntlet.test/breaks: security.token
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/k8s/production
   - helper.yaml

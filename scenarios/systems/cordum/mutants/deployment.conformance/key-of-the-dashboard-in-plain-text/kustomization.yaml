@@ -5,6 +5,7 @@ metadata:
   name: key-of-the-dashboard-in-plain-text
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/k8s/production
 patches:

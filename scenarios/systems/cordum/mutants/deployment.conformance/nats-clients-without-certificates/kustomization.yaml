@@ -5,6 +5,7 @@ metadata:
   name: nats-clients-without-certificates
   annotations:
     gauntlet.test/breaks: nats.cluster
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

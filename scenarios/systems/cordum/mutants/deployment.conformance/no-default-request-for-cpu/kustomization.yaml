@@ -5,6 +5,7 @@ metadata:
   name: no-default-request-for-cpu
   annotations:
     gauntlet.test/breaks: limits
+    gauntlet.test/check: deployment.conformance/default-limits
 resources:
   - ../../../deploy/k8s/production
 patches:

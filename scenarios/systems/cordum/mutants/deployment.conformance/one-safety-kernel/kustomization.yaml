@@ -5,6 +5,7 @@ metadata:
   name: one-safety-kernel
   annotations:
     gauntlet.test/breaks: replicas
+    gauntlet.test/check: deployment.conformance/replicas
 resources:
   - ../../../deploy/k8s/production
 patches:

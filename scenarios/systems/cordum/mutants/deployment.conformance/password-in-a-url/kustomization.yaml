@@ -5,6 +5,7 @@ metadata:
   name: password-in-a-url
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: pools-and-timeouts-swapped
   annotations:
     gauntlet.test/breaks: settings
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: redis-clients-may-have-certificates
   annotations:
     gauntlet.test/breaks: redis.cluster
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

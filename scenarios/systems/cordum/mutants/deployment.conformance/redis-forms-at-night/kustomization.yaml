@@ -5,6 +5,7 @@ metadata:
   name: redis-forms-at-night
   annotations:
     gauntlet.test/breaks: redis.init
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/k8s/production
   - schedule.yaml

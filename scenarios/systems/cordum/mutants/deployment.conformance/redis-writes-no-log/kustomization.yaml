@@ -5,6 +5,7 @@ metadata:
   name: redis-writes-no-log
   annotations:
     gauntlet.test/breaks: redis.cluster
+    gauntlet.test/check: deployment.conformance/append-only-file
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: scheduler-without-its-label
   annotations:
     gauntlet.test/breaks: monitoring
+    gauntlet.test/check: deployment.conformance/scraped
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: second-quota-from-the-trial
   annotations:
     gauntlet.test/breaks: quota
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
   - quota.yaml

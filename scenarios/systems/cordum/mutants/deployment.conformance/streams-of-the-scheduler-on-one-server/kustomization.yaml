@@ -5,6 +5,7 @@ metadata:
   name: streams-of-the-scheduler-on-one-server
   annotations:
     gauntlet.test/breaks: nats.durability
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: synced-every-two-minutes
   annotations:
     gauntlet.test/breaks: nats.durability
+    gauntlet.test/check: deployment.conformance/sync-interval
 resources:
   - ../../../deploy/k8s/production
 patches:

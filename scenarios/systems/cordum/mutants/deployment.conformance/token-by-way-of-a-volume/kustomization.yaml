@@ -5,6 +5,7 @@ metadata:
   name: token-by-way-of-a-volume
   annotations:
     gauntlet.test/breaks: security.token
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/k8s/production
 patches:

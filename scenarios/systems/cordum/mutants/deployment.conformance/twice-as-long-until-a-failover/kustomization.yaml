@@ -5,6 +5,7 @@ metadata:
   name: twice-as-long-until-a-failover
   annotations:
     gauntlet.test/breaks: redis.failover
+    gauntlet.test/check: deployment.conformance/node-timeout
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: autoscaler-of-the-former-name
   annotations:
     gauntlet.test/breaks: kubernetes.refers-to-what-exists
+    gauntlet.test/check: deployment.manifests/manifests-consistent
 resources:
   - ../../../deploy/k8s/production
 patches:

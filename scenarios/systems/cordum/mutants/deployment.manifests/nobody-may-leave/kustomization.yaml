@@ -5,6 +5,7 @@ metadata:
   name: nobody-may-leave
   annotations:
     gauntlet.test/breaks: kubernetes.drains
+    gauntlet.test/check: deployment.manifests/manifests-consistent
 resources:
   - ../../../deploy/k8s/production
 patches:

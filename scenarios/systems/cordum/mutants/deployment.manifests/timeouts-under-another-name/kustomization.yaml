@@ -5,6 +5,7 @@ metadata:
   name: timeouts-under-another-name
   annotations:
     gauntlet.test/breaks: kubernetes.starts
+    gauntlet.test/check: deployment.manifests/manifests-consistent
 resources:
   - ../../../deploy/k8s/production
 patches:

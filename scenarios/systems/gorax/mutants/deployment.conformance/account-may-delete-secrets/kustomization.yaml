@@ -5,6 +5,7 @@ metadata:
   name: account-may-delete-secrets
   annotations:
     gauntlet.test/breaks: rbac
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

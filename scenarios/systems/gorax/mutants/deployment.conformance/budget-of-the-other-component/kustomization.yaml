@@ -5,6 +5,7 @@ metadata:
   name: budget-of-the-other-component
   annotations:
     gauntlet.test/breaks: availability
+    gauntlet.test/check: deployment.conformance/disruption-budget
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: certificate-for-one-of-two-domains
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

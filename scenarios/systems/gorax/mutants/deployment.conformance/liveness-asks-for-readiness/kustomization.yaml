@@ -5,6 +5,7 @@ metadata:
   name: liveness-asks-for-readiness
   annotations:
     gauntlet.test/breaks: liveness
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

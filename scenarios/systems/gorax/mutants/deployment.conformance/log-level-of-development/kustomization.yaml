@@ -5,6 +5,7 @@ metadata:
   name: log-level-of-development
   annotations:
     gauntlet.test/breaks: settings
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

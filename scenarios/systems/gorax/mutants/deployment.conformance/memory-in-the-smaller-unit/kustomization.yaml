@@ -5,6 +5,7 @@ metadata:
   name: memory-in-the-smaller-unit
   annotations:
     gauntlet.test/breaks: memory
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

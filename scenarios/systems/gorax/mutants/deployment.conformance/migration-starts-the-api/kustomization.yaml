@@ -5,6 +5,7 @@ metadata:
   name: migration-starts-the-api
   annotations:
     gauntlet.test/breaks: migrations
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

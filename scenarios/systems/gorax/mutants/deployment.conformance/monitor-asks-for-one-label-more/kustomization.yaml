@@ -5,6 +5,7 @@ metadata:
   name: monitor-asks-for-one-label-more
   annotations:
     gauntlet.test/breaks: metrics
+    gauntlet.test/check: deployment.conformance/scraped
 resources:
   - ../../../deploy/production
 patches:

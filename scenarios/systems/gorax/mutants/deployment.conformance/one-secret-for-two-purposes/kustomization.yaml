@@ -5,6 +5,7 @@ metadata:
   name: one-secret-for-two-purposes
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: staging-ready-once-it-lives
   annotations:
     gauntlet.test/breaks: staging
+    gauntlet.test/check: deployment.conformance/workload
     gauntlet.test/overlay: staging
 resources:
   - ../../../deploy/staging

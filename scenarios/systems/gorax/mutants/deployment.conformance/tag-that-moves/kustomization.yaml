@@ -5,6 +5,7 @@ metadata:
   name: tag-that-moves
   annotations:
     gauntlet.test/breaks: images
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

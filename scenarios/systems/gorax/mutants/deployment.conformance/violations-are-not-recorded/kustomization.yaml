@@ -5,6 +5,7 @@ metadata:
   name: violations-are-not-recorded
   annotations:
     gauntlet.test/breaks: pod-security
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

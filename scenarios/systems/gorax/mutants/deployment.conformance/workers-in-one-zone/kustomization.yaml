@@ -5,6 +5,7 @@ metadata:
   name: workers-in-one-zone
   annotations:
     gauntlet.test/breaks: zones
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

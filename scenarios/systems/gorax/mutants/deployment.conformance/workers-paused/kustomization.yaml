@@ -5,6 +5,7 @@ metadata:
   name: workers-paused
   annotations:
     gauntlet.test/breaks: production
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: workers-scale-as-the-api-does
   annotations:
     gauntlet.test/breaks: scaling.production
+    gauntlet.test/check: deployment.conformance/autoscaler
 resources:
   - ../../../deploy/production
 patches:

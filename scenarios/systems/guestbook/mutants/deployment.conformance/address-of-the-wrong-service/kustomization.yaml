@@ -5,6 +5,7 @@ metadata:
   name: address-of-the-wrong-service
   annotations:
     gauntlet.test/breaks: inside
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: followers-of-the-former-name
   annotations:
     gauntlet.test/breaks: followers
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: hosts-from-the-environment
   annotations:
     gauntlet.test/breaks: frontend
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: reads-from-everybody
   annotations:
     gauntlet.test/breaks: followers
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: writes-to-everybody
   annotations:
     gauntlet.test/breaks: leader
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

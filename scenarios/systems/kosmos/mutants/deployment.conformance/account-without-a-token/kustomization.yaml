@@ -5,6 +5,7 @@ metadata:
   name: account-without-a-token
   annotations:
     gauntlet.test/breaks: account
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/production
 patches:

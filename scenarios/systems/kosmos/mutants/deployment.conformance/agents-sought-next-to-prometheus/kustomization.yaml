@@ -5,6 +5,7 @@ metadata:
   name: agents-sought-next-to-prometheus
   annotations:
     gauntlet.test/breaks: monitoring
+    gauntlet.test/check: deployment.conformance/scraped
 resources:
   - ../../../deploy/production
 patches:

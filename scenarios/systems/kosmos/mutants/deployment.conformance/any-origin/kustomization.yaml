@@ -5,6 +5,7 @@ metadata:
   name: any-origin
   annotations:
     gauntlet.test/breaks: edge
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

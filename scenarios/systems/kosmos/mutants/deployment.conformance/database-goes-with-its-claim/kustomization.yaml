@@ -5,6 +5,7 @@ metadata:
   name: database-goes-with-its-claim
   annotations:
     gauntlet.test/breaks: storage
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

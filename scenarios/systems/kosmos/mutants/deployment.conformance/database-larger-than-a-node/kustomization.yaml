@@ -5,6 +5,7 @@ metadata:
   name: database-larger-than-a-node
   annotations:
     gauntlet.test/breaks: nodes
+    gauntlet.test/check: deployment.conformance/nodes
 resources:
   - ../../../deploy/production
 patches:

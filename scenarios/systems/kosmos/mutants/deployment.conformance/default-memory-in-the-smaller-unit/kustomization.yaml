@@ -5,6 +5,7 @@ metadata:
   name: default-memory-in-the-smaller-unit
   annotations:
     gauntlet.test/breaks: limits
+    gauntlet.test/check: deployment.conformance/default-limits
 resources:
   - ../../../deploy/production
 patches:

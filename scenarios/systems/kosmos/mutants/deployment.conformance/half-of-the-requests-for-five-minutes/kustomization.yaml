@@ -5,6 +5,7 @@ metadata:
   name: half-of-the-requests-for-five-minutes
   annotations:
     gauntlet.test/breaks: canary
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: canary
 resources:
   - ../../../deploy/canary

@@ -5,6 +5,7 @@ metadata:
   name: half-the-time-to-start
   annotations:
     gauntlet.test/breaks: health.startup
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

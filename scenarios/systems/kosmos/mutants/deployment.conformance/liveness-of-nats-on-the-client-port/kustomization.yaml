@@ -5,6 +5,7 @@ metadata:
   name: liveness-of-nats-on-the-client-port
   annotations:
     gauntlet.test/breaks: health.liveness
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

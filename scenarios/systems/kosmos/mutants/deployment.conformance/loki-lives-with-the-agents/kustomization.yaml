@@ -5,6 +5,7 @@ metadata:
   name: loki-lives-with-the-agents
   annotations:
     gauntlet.test/breaks: topology
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/production
 patches:

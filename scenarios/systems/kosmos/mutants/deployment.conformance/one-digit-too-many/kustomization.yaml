@@ -5,6 +5,7 @@ metadata:
   name: one-digit-too-many
   annotations:
     gauntlet.test/breaks: limits.bounds
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: password-in-plain-text
   annotations:
     gauntlet.test/breaks: credentials
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: quota-in-the-smaller-unit
   annotations:
     gauntlet.test/breaks: quota.core
+    gauntlet.test/check: deployment.conformance/quota
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: quota-of-requests-for-databases
   annotations:
     gauntlet.test/breaks: quota.others
+    gauntlet.test/check: deployment.conformance/quota
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: readiness-asks-whether-it-lives
   annotations:
     gauntlet.test/breaks: zeus
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/production
 patches:

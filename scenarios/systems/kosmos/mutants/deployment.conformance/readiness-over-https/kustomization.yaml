@@ -5,6 +5,7 @@ metadata:
   name: readiness-over-https
   annotations:
     gauntlet.test/breaks: health
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

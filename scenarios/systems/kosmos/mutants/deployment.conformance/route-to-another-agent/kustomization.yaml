@@ -5,6 +5,7 @@ metadata:
   name: route-to-another-agent
   annotations:
     gauntlet.test/breaks: edge
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

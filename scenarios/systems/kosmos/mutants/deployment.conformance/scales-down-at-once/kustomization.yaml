@@ -5,6 +5,7 @@ metadata:
   name: scales-down-at-once
   annotations:
     gauntlet.test/breaks: scaling.pace
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: scales-the-rollout-of-the-canary
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: deployment.conformance/autoscaler
 resources:
   - ../../../deploy/production
 patches:

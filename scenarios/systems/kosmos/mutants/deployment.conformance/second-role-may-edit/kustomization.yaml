@@ -5,6 +5,7 @@ metadata:
   name: second-role-may-edit
   annotations:
     gauntlet.test/breaks: account.rights
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
   - binding.yaml

@@ -5,6 +5,7 @@ metadata:
   name: update-stops-a-pod-first
   annotations:
     gauntlet.test/breaks: rolling.update
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

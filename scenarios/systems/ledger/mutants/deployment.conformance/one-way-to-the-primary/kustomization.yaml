@@ -5,6 +5,7 @@ metadata:
   name: one-way-to-the-primary
   annotations:
     gauntlet.test/breaks: servers
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: two-servers-may-go
   annotations:
     gauntlet.test/breaks: maintenance
+    gauntlet.test/check: deployment.conformance/disruption-budget
 resources:
   - ../../../deploy
 patches:

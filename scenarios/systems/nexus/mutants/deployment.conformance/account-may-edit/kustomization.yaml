@@ -5,6 +5,7 @@ metadata:
   name: account-may-edit
   annotations:
     gauntlet.test/breaks: security
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
   - rights.yaml

@@ -5,6 +5,7 @@ metadata:
   name: alive-at-the-start
   annotations:
     gauntlet.test/breaks: liveness
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: alive-over-tls
   annotations:
     gauntlet.test/breaks: liveness
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: budget-for-pairs
   annotations:
     gauntlet.test/breaks: availability
+    gauntlet.test/check: deployment.conformance/disruption-budget
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: cache-without-directory
   annotations:
     gauntlet.test/breaks: settings
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: capability-comes-back
   annotations:
     gauntlet.test/breaks: security
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

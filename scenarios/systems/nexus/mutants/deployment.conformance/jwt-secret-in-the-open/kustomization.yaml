@@ -5,6 +5,7 @@ metadata:
   name: jwt-secret-in-the-open
   annotations:
     gauntlet.test/breaks: settings
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/base
 patches:

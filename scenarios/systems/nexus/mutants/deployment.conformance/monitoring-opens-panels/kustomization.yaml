@@ -5,6 +5,7 @@ metadata:
   name: monitoring-opens-panels
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: one-timeout-forgotten
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

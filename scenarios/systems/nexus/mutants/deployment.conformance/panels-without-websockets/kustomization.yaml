@@ -5,6 +5,7 @@ metadata:
   name: panels-without-websockets
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: deployment.conformance/ingress
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: private-network-in-part
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: ready-by-metrics
   annotations:
     gauntlet.test/breaks: inventory
+    gauntlet.test/check: deployment.conformance/workload
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: recreated
   annotations:
     gauntlet.test/breaks: updates
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: restarts-nobody
   annotations:
     gauntlet.test/breaks: liveness
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

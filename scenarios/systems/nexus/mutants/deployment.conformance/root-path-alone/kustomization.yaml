@@ -5,6 +5,7 @@ metadata:
   name: root-path-alone
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

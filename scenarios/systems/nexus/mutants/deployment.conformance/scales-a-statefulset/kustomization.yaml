@@ -5,6 +5,7 @@ metadata:
   name: scales-a-statefulset
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: deployment.conformance/autoscaler
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: scraped-over-tls
   annotations:
     gauntlet.test/breaks: metrics
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

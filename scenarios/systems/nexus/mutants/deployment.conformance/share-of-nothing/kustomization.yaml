@@ -5,6 +5,7 @@ metadata:
   name: share-of-nothing
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

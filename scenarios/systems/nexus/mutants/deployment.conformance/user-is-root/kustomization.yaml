@@ -5,6 +5,7 @@ metadata:
   name: user-is-root
   annotations:
     gauntlet.test/breaks: security
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: adapter-set-twice
   annotations:
     gauntlet.test/breaks: authorization
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: affinity-of-another-controller
   annotations:
     gauntlet.test/breaks: events.sticky
+    gauntlet.test/check: deployment.conformance/ingress
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: alive-by-the-first-page
   annotations:
     gauntlet.test/breaks: api
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

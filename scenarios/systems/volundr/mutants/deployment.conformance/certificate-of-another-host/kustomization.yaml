@@ -5,6 +5,7 @@ metadata:
   name: certificate-of-another-host
   annotations:
     gauntlet.test/breaks: ingress.tls
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

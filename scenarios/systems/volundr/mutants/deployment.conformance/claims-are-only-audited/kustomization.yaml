@@ -5,6 +5,7 @@ metadata:
   name: claims-are-only-audited
   annotations:
     gauntlet.test/breaks: claims.isolated
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

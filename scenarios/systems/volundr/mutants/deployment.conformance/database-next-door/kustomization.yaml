@@ -5,6 +5,7 @@ metadata:
   name: database-next-door
   annotations:
     gauntlet.test/breaks: database.external
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: each-replica-tells-itself
   annotations:
     gauntlet.test/breaks: events.shared
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: alternatives
 resources:
   - ../../../deploy/alternatives

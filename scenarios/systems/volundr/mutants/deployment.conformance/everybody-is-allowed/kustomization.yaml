@@ -5,6 +5,7 @@ metadata:
   name: everybody-is-allowed
   annotations:
     gauntlet.test/breaks: identity
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

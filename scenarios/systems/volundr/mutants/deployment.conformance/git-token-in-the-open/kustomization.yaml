@@ -5,6 +5,7 @@ metadata:
   name: git-token-in-the-open
   annotations:
     gauntlet.test/breaks: secrets.git
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

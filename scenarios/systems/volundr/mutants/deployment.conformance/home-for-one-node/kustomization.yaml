@@ -5,6 +5,7 @@ metadata:
   name: home-for-one-node
   annotations:
     gauntlet.test/breaks: storage.shared
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: ingress-allows-any-origin
   annotations:
     gauntlet.test/breaks: cors
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: ingress-goes-around-envoy
   annotations:
     gauntlet.test/breaks: ingress.tls
+    gauntlet.test/check: deployment.conformance/ingress
 resources:
   - ../../../deploy/production
 patches:

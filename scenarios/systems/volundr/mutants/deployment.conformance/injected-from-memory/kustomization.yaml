@@ -5,6 +5,7 @@ metadata:
   name: injected-from-memory
   annotations:
     gauntlet.test/breaks: injection
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: least-is-greatest
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: deployment.conformance/autoscaler
 resources:
   - ../../../deploy/production
 patches:

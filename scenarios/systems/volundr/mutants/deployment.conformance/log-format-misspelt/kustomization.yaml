@@ -5,6 +5,7 @@ metadata:
   name: log-format-misspelt
   annotations:
     gauntlet.test/breaks: logs
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: migrations-by-the-api
   annotations:
     gauntlet.test/breaks: database.migrations
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: migrations-keep-their-capabilities
   annotations:
     gauntlet.test/breaks: security.pods
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: no-token-is-fine
   annotations:
     gauntlet.test/breaks: tokens.api
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: one-session-takes-all
   annotations:
     gauntlet.test/breaks: resources
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: password-in-the-open
   annotations:
     gauntlet.test/breaks: secrets
+    gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: pool-for-one-replica
   annotations:
     gauntlet.test/breaks: database.connections
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: session-writes-to-its-root
   annotations:
     gauntlet.test/breaks: security.root
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

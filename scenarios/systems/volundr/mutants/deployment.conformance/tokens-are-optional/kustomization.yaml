@@ -5,6 +5,7 @@ metadata:
   name: tokens-are-optional
   annotations:
     gauntlet.test/breaks: tokens.sessions
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

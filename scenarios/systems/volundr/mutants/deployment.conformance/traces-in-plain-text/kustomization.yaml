@@ -5,6 +5,7 @@ metadata:
   name: traces-in-plain-text
   annotations:
     gauntlet.test/breaks: telemetry
+    gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: alternatives
 resources:
   - ../../../deploy/alternatives

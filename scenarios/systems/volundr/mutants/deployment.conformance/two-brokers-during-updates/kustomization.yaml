@@ -5,6 +5,7 @@ metadata:
   name: two-brokers-during-updates
   annotations:
     gauntlet.test/breaks: sessions
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:

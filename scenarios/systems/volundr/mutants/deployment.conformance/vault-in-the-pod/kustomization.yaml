@@ -5,6 +5,7 @@ metadata:
   name: vault-in-the-pod
   annotations:
     gauntlet.test/breaks: credentials
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/production
 patches:
