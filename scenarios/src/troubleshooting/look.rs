@@ -153,17 +153,19 @@ impl<'a> Look<'a> {
         let workload = workload.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))?;
         let workload = Workload::new(workload.kind.as_str(), workload.namespace.as_str(), name);
         let snapshot = self.ctx.view().snapshot();
-        let containers = running_containers(workload.pods(&snapshot));
-        for (pod, container) in &containers {
+        let containers = started_containers(workload.pods(&snapshot));
+        for (pod, container, runs) in &containers {
             let place = ContainerRef { namespace: &workload.namespace, pod, container };
             let log = exec::recent_log(self.ctx.access(), place, LINE_COUNTS_FOR).await;
+            // The log of one that has ended may be gone by now.
+            let log = log.or_else(|why| if *runs { Err(why) } else { Ok(String::new()) });
             let log = log.map_err(|why| Error::harness(format!("cannot read the log of {place}: {why}")))?;
             if log.lines().any(|written| written.contains(&line.has)) {
                 return Ok(Seen { shows: true, state: format!("{pod} writes `{}`", line.has) });
             }
         }
         // A Job ends when all is well. Anybody else who does not run is silent, and says nothing with that.
-        if containers.is_empty() && workload.is_serving() {
+        if !containers.iter().any(|(.., runs)| *runs) && workload.is_serving() {
             return Err(Error::harness(format!("no container of {name} runs")));
         }
         Ok(Seen { shows: false, state: format!("no container of {name} writes `{}`", line.has) })
@@ -180,14 +182,18 @@ impl<'a> Look<'a> {
     }
 }
 
-/// The names of pods and of their containers that run.
-fn running_containers<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Vec<(String, String)> {
-    let running = |pod: &Arc<Pod>| {
+/// The names of pods and of their containers that have a log, and whether each runs: a program that fails often ends with the line.
+fn started_containers<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Vec<(String, String, bool)> {
+    let started = |pod: &Arc<Pod>| {
         let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-        let running = statuses.filter(|it| it.state.as_ref().is_some_and(|state| state.running.is_some()));
-        running.map(|status| (pod.name_any(), status.name.clone())).collect::<Vec<_>>()
+        let started = statuses.filter_map(|status| {
+            let runs = status.state.as_ref().is_some_and(|state| state.running.is_some());
+            let has_ended = [&status.state, &status.last_state].into_iter().flatten().any(|it| it.terminated.is_some());
+            (runs || has_ended).then(|| (pod.name_any(), status.name.clone(), runs))
+        });
+        started.collect::<Vec<_>>()
     };
-    pods.flat_map(running).collect()
+    pods.flat_map(started).collect()
 }
 
 /// A symptom that shows has words for how; `otherwise` has those for one that does not.
@@ -197,4 +203,22 @@ fn seen(symptom: Option<String>, otherwise: impl FnOnce() -> String) -> Seen {
 
 fn unread(what: &str, error: &kube::Error) -> Error {
     Error::harness(format!("cannot read {what}: {}", said(error)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    #[test]
+    fn logs_are_read_also_of_containers_that_have_crashed() {
+        let status = |name: &str, state: &str, last: Value| json!({"name": name, "state": {state: {"exitCode": 1}}, "lastState": last});
+        let crashed = json!({"terminated": {"exitCode": 1}});
+        let statuses =
+            [status("a", "running", json!({})), status("b", "waiting", crashed), status("c", "waiting", json!({}))];
+        let pod = json!({"metadata": {"name": "p"}, "status": {"containerStatuses": statuses}});
+        let pod: Arc<Pod> = Arc::new(serde_json::from_value(pod).unwrap());
+        let found = started_containers([&pod].into_iter());
+        assert_eq!(found, [("p".to_owned(), "a".to_owned(), true), ("p".to_owned(), "b".to_owned(), false)]);
+    }
 }
