@@ -100,7 +100,8 @@ pub fn problem(file: &str, error: &Error) -> Problem {
 }
 
 /// Parts of what the parser says, and what that means to somebody who writes the file.
-const PARSER: [(&str, &str); 11] = [
+const PARSER: [(&str, &str); 12] = [
+    ("cannot deserialize null into string", "a key or a text is missing here"),
     ("tabs disallowed", "YAML allows no tabs for indentation: use spaces"),
     ("block mapping", "this does not fit to the keys above it: check the indentation and the quotes"),
     ("block collection", "this does not fit to the list above it: check the indentation"),
@@ -143,6 +144,7 @@ mod tests {
     #[test]
     fn what_is_wrong_is_said_in_words_for_people() {
         for (text, message) in [
+            ("a: 1\n: c", "a key or a text is missing here"),
             ("a: [1", "not valid YAML: unclosed bracket '['"),
             ("a: {b: 1\nc: 2}", "keys in `{ }` lack a comma"),
             ("a: *all", "`*` refers to a part of the file that is not there: put the value in quotes"),

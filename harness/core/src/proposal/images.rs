@@ -77,10 +77,10 @@ const OFFICIAL: [&str; 24] = [
     "zookeeper",
 ];
 
-/// The official image whose name was probably misspelt. Names with a registry or a namespace are somebody's own, and so
+/// The official image whose name was probably misspelt. Names with another registry or a namespace are somebody's own, and so
 /// are numbered ones.
 pub fn official_image_meant(image: &str) -> Option<&'static str> {
-    let name = image_name(image);
+    let name = short_name(image);
     suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))
 }
 
@@ -160,6 +160,7 @@ mod tests {
             ("ngnix:1.25", Some("nginx")),
             ("reddis:7", Some("redis")),
             ("postgress@sha256:ab", Some("postgres")),
+            ("docker.io/library/postgress:16", Some("postgres")),
             ("nginx", None),
             ("web", None),
             ("python3", None),
