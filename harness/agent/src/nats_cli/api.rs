@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use async_nats::{Client, HeaderMap, Message, Request};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Map, Value, json};
 
 use crate::output;
@@ -38,6 +39,16 @@ impl Api {
                 return Ok(names);
             }
         }
+    }
+
+    /// The headers and the body of the message of a stream that the request selects, as texts.
+    pub async fn stored(&self, stream: &str, request: Value) -> Result<(String, String)> {
+        let answer = self.ask(&format!("STREAM.MSG.GET.{stream}"), request).await?;
+        let decoded = |field: &str| {
+            let bytes = BASE64_STANDARD.decode(answer["message"][field].as_str().unwrap_or_default());
+            bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).context("JetStream's answer is no Base64")
+        };
+        Ok((decoded("hdrs")?, decoded("data")?))
     }
 
     /// A request that removes something. The real command would ask a person first.

@@ -84,6 +84,8 @@ pub(super) struct Settings {
     max_pending: Option<i64>,
     #[arg(long, value_parser = units::nanoseconds)]
     wait: Option<u64>,
+    #[arg(long = "backoff", value_parser = ["none"])]
+    _backoff: Option<String>,
     /// These only keep the real command from asking.
     #[arg(long = "defaults", aliases = ["pull", "no-headers-only"], action = clap::ArgAction::Count)]
     _answers: u8,

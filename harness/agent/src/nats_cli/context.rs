@@ -48,7 +48,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    fn of_environment() -> Self {
+    pub fn of_environment() -> Self {
         let [url, ca, cert, key, user, password, token, creds, nkey] =
             ["URL", "CA", "CERT", "KEY", "USER", "PASSWORD", "TOKEN", "CREDS", "NKEY"]
                 .map(|name| env(&format!("NATS_{name}")));
@@ -56,7 +56,7 @@ impl Connection {
     }
 
     /// What this leaves open is taken from `other`. Files of contexts have empty texts for that.
-    fn or(self, other: Self) -> Self {
+    pub fn or(self, other: Self) -> Self {
         let first = |one: Option<String>, other| [one, other].into_iter().flatten().find(|it| !it.is_empty());
         Self {
             url: first(self.url, other.url),

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, bail};
 use async_nats::HeaderMap;
-use base64::prelude::{BASE64_STANDARD, Engine};
+use async_nats::header::NATS_EXPECTED_LAST_SUBJECT_SEQUENCE;
 use clap::Subcommand;
 use serde_json::json;
 
@@ -31,6 +31,8 @@ pub(super) enum KvCommand {
     },
     /// Give a key a value, or what is on standard input.
     Put { bucket: String, key: String, value: Option<String> },
+    /// The same, unless it has one.
+    Create { bucket: String, key: String, value: Option<String> },
     /// Print the value of a key.
     Get {
         bucket: String,
@@ -73,6 +75,12 @@ impl KvCommand {
                 output::json(&api.ask(&format!("STREAM.CREATE.KV_{bucket}"), config).await?)
             }
             Self::Put { bucket, key, value } => write(api, &bucket, &key, None, given_or_read(value)?).await,
+            Self::Create { bucket, key, value } => {
+                let mut headers = HeaderMap::new();
+                headers.insert(NATS_EXPECTED_LAST_SUBJECT_SEQUENCE, "0");
+                let was_removed = matches!(read(api, &bucket, &key).await, Ok(None));
+                write(api, &bucket, &key, (!was_removed).then_some(headers), given_or_read(value)?).await
+            }
             Self::Get { bucket, key, raw } => {
                 let value = read(api, &bucket, &key).await?.with_context(|| format!("key {key} not found"))?;
                 output::line(if raw { value } else { format!("{bucket} > {key}\n\n{value}") })
@@ -101,12 +109,8 @@ async fn write(api: &Api, bucket: &str, key: &str, headers: Option<HeaderMap>, v
 /// Nothing where the key was removed.
 async fn read(api: &Api, bucket: &str, key: &str) -> Result<Option<String>> {
     let last = json!({"last_by_subj": format!("$KV.{bucket}.{key}")});
-    let answer = api.ask(&format!("STREAM.MSG.GET.KV_{bucket}"), last).await?;
-    let decoded = |field: &str| {
-        let bytes = BASE64_STANDARD.decode(answer["message"][field].as_str().unwrap_or_default());
-        bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).context("JetStream's answer is no Base64")
-    };
-    if decoded("hdrs")?.contains(OPERATION) { Ok(None) } else { decoded("data").map(Some) }
+    let (headers, value) = api.stored(&format!("KV_{bucket}"), last).await?;
+    Ok((!headers.contains(OPERATION)).then_some(value))
 }
 
 async fn keys(api: &Api, bucket: &str) -> Result<Vec<String>> {

@@ -7,14 +7,20 @@ use async_nats::{HeaderMap, HeaderName, HeaderValue, Message, Subscriber};
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
-use super::api::Api;
+use super::api::{Api, accepted};
 use crate::output;
 
 #[derive(Subcommand)]
 pub(super) enum MessageCommand {
     /// Publish a message.
     #[command(alias = "publish")]
-    Pub(Outgoing),
+    Pub {
+        #[command(flatten)]
+        message: Outgoing,
+        /// Wait until a stream has stored it.
+        #[arg(short = 'J', long)]
+        jetstream: bool,
+    },
     /// Send a request and print its answer.
     #[command(alias = "req")]
     Request(Outgoing),
@@ -66,7 +72,14 @@ pub(super) struct Incoming {
 impl MessageCommand {
     pub async fn run(self, api: &Api) -> Result<()> {
         match self {
-            Self::Pub(message) => {
+            Self::Pub { message, jetstream: true } => {
+                for body in message.bodies()? {
+                    output::line(accepted(
+                        &api.request(&message.subject, Some(message.headers()?), body).await?.payload,
+                    )?)?;
+                }
+            }
+            Self::Pub { message, jetstream: false } => {
                 for body in message.bodies()? {
                     let sent =
                         api.client.publish_with_headers(message.subject.clone(), message.headers()?, body.into());

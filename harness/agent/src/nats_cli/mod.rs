@@ -49,13 +49,16 @@ const META: &str = "backup.json";
 const DATA: &str = "stream.tar.s2";
 
 #[derive(Args)]
-#[command(version)]
+#[command(version, bin_name = "nats")]
 pub struct NatsArgs {
     #[command(flatten)]
     connection: context::Connection,
     /// The context that has what the options leave open; else NATS_CONTEXT, or the selected one.
     #[arg(long, global = true)]
     context: Option<String>,
+    /// Use no context.
+    #[arg(long, global = true)]
+    no_context: bool,
     /// How long to wait for each answer.
     #[arg(long, global = true, default_value = "5s", value_parser = units::duration)]
     timeout: Duration,
@@ -137,7 +140,11 @@ pub async fn run(args: NatsArgs) -> Result<()> {
             words.first().map_or("", String::as_str)
         ),
         Command::Connected(command) => {
-            let client = contexts.complete(args.connection, args.context)?.connect().await?;
+            let connection = match args.no_context {
+                true => args.connection.or(context::Connection::of_environment()),
+                false => contexts.complete(args.connection, args.context)?,
+            };
+            let client = connection.connect().await?;
             command.run(&Api { client, timeout: args.timeout }).await
         }
     }

@@ -56,6 +56,8 @@ pub(super) enum StreamCommand {
         #[arg(short, long)]
         json: bool,
     },
+    /// Print the message with this sequence.
+    Get { stream: String, sequence: u64 },
     /// Remove all messages of a stream.
     Purge(Removal),
     /// Remove a stream and its messages.
@@ -175,6 +177,7 @@ impl StreamCommand {
             }
             Self::Ls { json, names: _ } => print_names(&api.names("STREAM.NAMES", "streams").await?, json),
             Self::Info { stream, json: _ } => output::json(&info(&stream).await?),
+            Self::Get { stream, sequence } => output::line(api.stored(&stream, json!({"seq": sequence})).await?.1),
             Self::Purge(Removal { name, force }) => api.remove(&format!("STREAM.PURGE.{name}"), force).await,
             Self::Rm(Removal { name, force }) => api.remove(&format!("STREAM.DELETE.{name}"), force).await,
         }
