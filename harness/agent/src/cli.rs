@@ -9,7 +9,7 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    ask, burst, cluster_view, confinement, dataset, exporter, idle, lifecycle, listener, nats_cli, node, output,
+    ask, burst, cluster_view, confinement, dataset, idle, lifecycle, listener, nats_cli, node, output,
     postgres_connections, probe, unsynced, workload,
 };
 
@@ -53,8 +53,6 @@ enum Command {
         #[arg(long)]
         needed: u32,
     },
-    /// Tell Prometheus of a Redis server.
-    RedisExporter(exporter::ExporterArgs),
     /// The commands of `nats` that scripts use.
     Nats(Box<nats_cli::NatsArgs>),
     /// Stay, so that probes can be run here.
@@ -81,7 +79,7 @@ impl Command {
     /// Whether it runs until TERM, rather than until it is done.
     fn serves(&self) -> bool {
         match self {
-            Self::Listener(_) | Self::Workload(_) | Self::RedisExporter(_) | Self::Idle(_) | Self::Unsynced(_) => true,
+            Self::Listener(_) | Self::Workload(_) | Self::Idle(_) | Self::Unsynced(_) => true,
             Self::Node(command) => command.serves(),
             _ => false,
         }
@@ -112,7 +110,6 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::PostgresConnections { needed } => {
             output::json(&postgres_connections::open(needed).await?).map(|()| ExitCode::SUCCESS)
         }
-        Command::RedisExporter(args) => exporter::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Nats(args) => nats_cli::run(*args).await.map(|()| ExitCode::SUCCESS),
         Command::Idle(args) => idle::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Dataset(command) => dataset::run(command).await.map(|()| ExitCode::SUCCESS),

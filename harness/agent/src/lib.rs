@@ -2,7 +2,7 @@
 //!
 //! - [`workload`]: clients that use the system and record a history.
 //! - [`cluster_view`]: what the nodes of a Redis Cluster say of it.
-//! - [`exporter`]: a subset of `redis_exporter`; [`nats_cli`]: a subset of the `nats` command.
+//! - [`nats_cli`]: a subset of the `nats` command.
 //! - [`probe`]: whether targets can be reached; [`ask`], [`burst`]: what requests come to; [`idle`]: staying, so that both can be done there.
 //! - [`confinement`]: how the processes of another container are confined.
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: work that it can do beside.
@@ -22,7 +22,6 @@ pub mod confinement;
 pub mod dataset;
 pub mod etcd_link;
 pub mod event_stream;
-pub mod exporter;
 pub mod http_client;
 pub mod http_server;
 pub mod idle;

@@ -16,12 +16,9 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
         files: vec![RecipeFile { host: program.to_owned(), container: PROGRAM.into() }],
         ..ImageRecipe::default()
     };
-    let agent = |name: &str, command: Option<&str>| {
-        runs(name, std::iter::once("agent").chain(command).map(str::to_owned).collect())
-    };
+    let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
     let mut recipes = vec![
-        ImageRecipe { is_on_nodes: true, ..agent(without_tag(AGENT_IMAGE), None) },
-        agent("oliver006/redis_exporter", Some("redis-exporter")),
+        ImageRecipe { is_on_nodes: true, ..agent(without_tag(AGENT_IMAGE)) },
         // Its scripts call `nats`: this program, which knows itself by that name. It has a folder of its own, since no
         // file can be put among the host's, which are mounted read-only.
         ImageRecipe {
@@ -38,7 +35,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
             working_dir: "/root".into(),
             files: vec![RecipeFile { host: program.to_owned(), container: "/nats-box/nats".into() }],
             scripts: vec![("/entrypoint.sh".into(), "#!/bin/sh\nexec \"$@\"\n".to_owned())],
-            ..agent("natsio/nats-box", None)
+            ..agent("natsio/nats-box")
         },
     ];
     for image in images {

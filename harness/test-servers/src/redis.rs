@@ -50,17 +50,6 @@ impl Cluster {
         env
     }
 
-    /// What the exporter of one node needs.
-    pub fn exporter_env(&self, node: usize) -> Vec<(String, String)> {
-        vec![
-            ("REDIS_ADDR".into(), format!("rediss://localhost:{}", self.nodes[node].port)),
-            ("REDIS_PASSWORD".into(), PASSWORD.into()),
-            ("REDIS_EXPORTER_TLS_CA_CERT_FILE".into(), self.pki.file("ca.crt")),
-            ("REDIS_EXPORTER_TLS_CLIENT_CERT_FILE".into(), self.pki.file("client.crt")),
-            ("REDIS_EXPORTER_TLS_CLIENT_KEY_FILE".into(), self.pki.file("client.key")),
-        ]
-    }
-
     /// What redis-cli prints, asked of one node.
     pub fn cli(&self, node: usize, args: &[&str]) -> String {
         let output = Command::new("redis-cli")

@@ -232,12 +232,11 @@ pub fn pods_write_to_this_machine_only_where_that_is_allowed() {
 pub fn images_of_tools_have_what_scripts_use() {
     live_test::require_root();
     let place = Place::new();
-    let cron =
-        "echo '* * * * * true' | crontab -; crontab -l | grep true; timeout 1 /usr/sbin/crond -f || [ $? = 124 ]";
+    let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
     let jobs = [
         ("alpine", format!("cat /etc/alpine-release; /sbin/apk update; {cron}")),
         ("natsio/nats-box", "nats --version; command -v nc nslookup; nats context add a --select".to_owned()),
-        ("redis:7-alpine", "ash -c true; command -v nc; command -v wget".to_owned()),
+        ("redis:7-alpine", "/bin/ash -c true; command -v nc; command -v wget".to_owned()),
     ];
     let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));
     assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);

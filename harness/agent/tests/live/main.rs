@@ -62,7 +62,6 @@ live_test::main_of_waiting_tests![
     tools::backup_of_a_stream_that_is_not_there_fails_and_says_so,
     tools::scripts_make_streams_consumers_and_buckets_and_use_them,
     tools::a_request_is_answered_through_a_context,
-    tools::exporter_tells_of_a_server_with_tls_and_of_its_death,
     tools::server_under_another_name_is_not_trusted,
     tools::bad_command_line_is_told_apart_from_failure,
     tools::workload_goes_on_and_ends_well_though_nobody_reads_its_output,

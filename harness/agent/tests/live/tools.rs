@@ -1,4 +1,4 @@
-//! The subsets of `nats` and `redis_exporter` against real servers.
+//! The small tools of the agent, such as its subset of `nats`, against real servers.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -84,9 +84,12 @@ pub fn scripts_make_streams_consumers_and_buckets_and_use_them() {
         ("consumer next ORDERS NEW --count 2", true, "order-1\norder-2\n"),
         ("consumer info ORDERS NEW", true, r#""num_ack_pending": 0"#),
         ("consumer ls ORDERS", true, "NEW"),
+        ("--no-context pub -J orders.new third", true, r#""seq":3"#),
+        ("stream get ORDERS 3", true, "third"),
         ("stream purge ORDERS", false, "--force"),
         ("kv add settings", true, ""),
         ("kv put settings colour red", true, ""),
+        ("kv create settings colour blue", false, "wrong last sequence"),
         ("kv get settings colour --raw", true, "red\n"),
         ("kv ls settings", true, "colour\n"),
         ("kv del settings colour -f", true, ""),
@@ -113,24 +116,6 @@ pub fn a_request_is_answered_through_a_context() {
         let answer = said(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
         if answer == "hi\n" { Ok(()) } else { Err(answer) }
     });
-}
-
-pub fn exporter_tells_of_a_server_with_tls_and_of_its_death() {
-    require(&["redis-server", "redis-cli"]);
-    let mut redis = Cluster::start(3, 0, false);
-    let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
-    let args = strings(&["redis-exporter", "--web.listen-address", &format!("127.0.0.1:{port}")]);
-    let _exporter = Process::start("exporter", folder.path(), PROGRAM, &args, &redis.exporter_env(0));
-    let scrape = |wanted: &str| {
-        await_that(wanted, Duration::from_secs(10), || {
-            let text = test_servers::http_get(port, "/metrics").map_err(|error| error.to_string())?;
-            if text.lines().any(|line| line == wanted) { Ok(text) } else { Err(text) }
-        })
-    };
-    let text = scrape("redis_up 1");
-    assert!(text.contains("redis_cluster_state 1\n") && text.contains("redis_cluster_slots_ok 16384\n"), "{text}");
-    redis.kill(0);
-    scrape("redis_up 0");
 }
 
 pub fn server_under_another_name_is_not_trusted() {

@@ -58,6 +58,9 @@ const INGRESS: [Program; 1] = [Program::new("nginx", "nginx")];
 /// What follows monitors where the cluster has none that does.
 const MONITORING: [Program; 1] = [Program::new("prometheus", "prometheus")];
 
+/// What tells Prometheus of a Redis.
+const REDIS_EXPORTER: [Program; 1] = [Program::new("prometheus-redis-exporter", "prometheus-redis-exporter")];
+
 /// Everything that running the system on an embedded cluster needs. `objects` are those of its manifests that are known.
 pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
     let stores = contract.stores.iter().flat_map(|store| match store.kind {
@@ -72,7 +75,12 @@ pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
     let monitoring = MONITORING.into_iter().filter(|_| contract.monitoring.is_some());
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
-    let of_cluster = CLUSTER.into_iter().chain(of_users).chain(ingress).chain(monitoring).chain(nearest);
+    // Where no objects are known yet, a Redis Cluster that is monitored is likely to have one.
+    let has_cluster = contract.stores.iter().any(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
+    let exporter =
+        REDIS_EXPORTER.into_iter().filter(|_| objects.is_empty() && has_cluster && contract.monitoring.is_some());
+    let of_cluster =
+        CLUSTER.into_iter().chain(of_users).chain(ingress).chain(monitoring).chain(nearest).chain(exporter);
     let mut programs: Vec<Program> = of_cluster.chain(stores).chain(of_images(objects)).collect();
     programs.sort();
     programs.dedup();
@@ -96,6 +104,7 @@ pub fn use_busybox(objects: &[Value]) -> bool {
 fn of_images(objects: &[Value]) -> Vec<Program> {
     let programs = image_names(objects).flat_map(|name| match name {
         "redis" => REDIS.to_vec(),
+        "oliver006/redis_exporter" => REDIS_EXPORTER.to_vec(),
         "nats" => NATS.to_vec(),
         "postgres" => POSTGRES.to_vec(),
         "patroni" => PATRONI.to_vec(),
@@ -242,7 +251,10 @@ mod tests {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
         let names: Vec<&str> = needed(&contract, &[]).iter().map(|program| program.name).collect();
-        assert_eq!(names, ["nats-server", "nft", "prometheus", "redis-cli", "redis-server", "runc"]);
+        assert_eq!(
+            names,
+            ["nats-server", "nft", "prometheus", "prometheus-redis-exporter", "redis-cli", "redis-server", "runc"]
+        );
     }
 
     #[test]

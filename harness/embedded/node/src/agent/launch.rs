@@ -200,6 +200,9 @@ fn all_mounts(
         let programs = mounts::of_image(&directory.join("programs"), recipe);
         all.extend(programs.map_err(|error| format!("writing the image's programs: {error}"))?);
     }
+    // A volume hides what the image has there.
+    let volumes = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/mountPath"));
+    all.retain(|mount| !volumes.clone().any(|path| mount.target.starts_with(path)));
     let own = mounts::of_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
     all.extend(own.map_err(|error| format!("writing the pod's files: {error}"))?);
     let source = termination_path(node, object::uid(pod), &slot.name, slot.restarts);

@@ -62,8 +62,15 @@ pub fn recipes() -> Vec<ImageRecipe> {
         requires: vec!["envoy".into()],
         ..image(&["envoyproxy/envoy:*"])
     };
+    let exporter = ImageRecipe {
+        entrypoint: vec!["prometheus-redis-exporter".into()],
+        user: "59000:59000".into(),
+        requires: vec!["prometheus-redis-exporter".into()],
+        scripts: vec![("/redis_exporter".into(), "#!/bin/sh\nexec prometheus-redis-exporter \"$@\"\n".into())],
+        ..image(&["oliver006/redis_exporter:*"])
+    };
     let shell = ImageRecipe { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
-    vec![pause, redis, nats, postgres, nginx, prometheus, watching, traefik, envoy, shell, busybox::recipe()]
+    vec![pause, redis, nats, postgres, nginx, prometheus, watching, traefik, envoy, exporter, shell, busybox::recipe()]
 }
 
 pub(super) fn image(names: &[&str]) -> ImageRecipe {

@@ -11,24 +11,21 @@ use super::{ImageRecipe, RecipeFile, normalise};
 const REPLACEMENTS: &str = "/busybox";
 
 const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
+const CRON: &str = include_str!("entrypoints/cron.sh");
 const NC: &str = include_str!("entrypoints/nc.pl");
 
 /// This release fails where any of the domains that are searched lacks the name; scripts wait for it to succeed.
 const NSLOOKUP: &str = "#!/bin/sh\nbusybox nslookup \"$@\" || getent hosts \"$1\" > /dev/null\n";
-
-/// Where `crond` and `crontab` keep the tables, which Debian's BusyBox does not make. Alpine has them in `/etc/crontabs`.
-const CRON: &str = r#"#!/bin/sh
-tables=/var/spool/cron/crontabs
-[ -d $tables ] || tables=/etc/crontabs
-mkdir -p $tables
-exec busybox "${0##*/}" -c $tables "$@"
-"#;
 
 /// What probes and scripts use in images of other programs that are built on Alpine.
 const IN_ALPINE_VARIANTS: [&str; 5] = ["apk", "ash", "nc", "nslookup", "wget"];
 
 /// Those that have Alpine's commands in `/sbin` or `/usr/sbin`, where scripts call them by their path.
 const OF_ADMINISTRATORS: [&str; 6] = ["addgroup", "adduser", "apk", "crond", "delgroup", "deluser"];
+
+/// Alpine's folders below `/etc` for `crond`.
+const OF_CRON: [&str; 6] =
+    ["crontabs", "periodic/15min", "periodic/hourly", "periodic/daily", "periodic/weekly", "periodic/monthly"];
 
 /// What the BusyBox of this machine can do; nothing where there is none.
 static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
@@ -81,10 +78,11 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
         (Path::new(folder).join(name), replaced.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")))
     };
     let is_missing = |name: &&str| !PATH.split(':').any(|folder| Path::new(folder).join(name).exists());
+    let release = (PathBuf::from("/etc/alpine-release"), "3.20.0\n".to_owned());
     if tools == Tools::AlpineVariant {
-        // Few, in a small folder: each takes a mount.
+        // Only a few, since each takes a mount.
         let missing = IN_ALPINE_VARIANTS.into_iter().filter(is_missing);
-        return missing.map(|name| script("/usr/local/bin", name)).collect();
+        return missing.map(|name| script("/bin", name)).chain([release]).collect();
     }
     let missing = commands.iter().map(String::as_str).chain(["apk"]).filter(is_missing);
     let mut all: Vec<(PathBuf, String)> = missing.map(|name| script("/bin", name)).collect();
@@ -92,7 +90,9 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     if tools == Tools::Alpine {
         let folder = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
         all.extend(OF_ADMINISTRATORS.map(|name| script(folder(name), name)));
-        all.push(("/etc/alpine-release".into(), "3.20.0\n".to_owned()));
+        // A folder is there, and writable, once a file is mounted in it.
+        all.extend(OF_CRON.map(|folder| (Path::new("/etc").join(folder).join(".keep"), String::new())));
+        all.push(release);
     }
     all
 }
