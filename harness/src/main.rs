@@ -23,8 +23,7 @@ fn main() -> std::process::ExitCode {
     if let Some(arguments) = cordum_standins::asked() {
         return cordum_standins::dispatch(arguments);
     }
-    let cli = cli::parse();
-    match start(cli) {
+    match cli::parse().and_then(start) {
         Ok(exit) => std::process::ExitCode::from(exit.code()),
         Err(trouble) => {
             console::report(&trouble);

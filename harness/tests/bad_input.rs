@@ -89,7 +89,7 @@ fn an_unknown_mutant_gets_the_likely_name() {
 
 #[test]
 fn an_unknown_flag_gets_the_likely_one() {
-    refused(&["run", "--sede", "1"], &["unexpected argument '--sede'", "--seed"]);
+    refused(&["run", "--sede", "1"], &["no option `--sede`", "--seed"]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ pub use runs::{BaselineCommand, CheckArgs, DiffArgs, Level, ReportArgs};
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, Parser, Subcommand};
+use gauntlet_core::Error;
 use std::path::PathBuf;
 
 /// Conformance and chaos tests for Kubernetes deployments
@@ -31,17 +32,29 @@ pub struct Cli {
     pub verbose: bool,
 }
 
-/// The command line of this process. Where it is wrong or asks for help, that is printed, and the process ends.
-pub fn parse() -> Cli {
-    Cli::try_parse().unwrap_or_else(|error| without_useless_advice(error).exit())
+/// The command line of this process. Where it asks for help or has a wrong value, that is printed, and the process ends.
+///
+/// # Errors
+/// It has a word that its command does not know.
+pub fn parse() -> Result<Cli, Error> {
+    Cli::try_parse().map_err(|error| explained(&error).unwrap_or_else(|| error.exit()))
 }
 
-/// Nothing here takes values that begin with a dash, so that `--` before an unknown option does not help.
-fn without_useless_advice(mut error: clap::Error) -> clap::Error {
-    if error.kind() == ErrorKind::UnknownArgument && error.get(ContextKind::SuggestedArg).is_none() {
-        error.remove(ContextKind::Suggested);
-    }
-    error
+/// A word that no command knows, told as all other errors are. `None` for the rest: help, and what has the words of our own parsers.
+fn explained(error: &clap::Error) -> Option<Error> {
+    let (word, meant) = match error.kind() {
+        ErrorKind::UnknownArgument => (ContextKind::InvalidArg, ContextKind::SuggestedArg),
+        ErrorKind::InvalidSubcommand => (ContextKind::InvalidSubcommand, ContextKind::SuggestedSubcommand),
+        _ => return None,
+    };
+    let word = error.get(word)?.to_string();
+    let message = match error.kind() {
+        ErrorKind::InvalidSubcommand => format!("there is no command `{word}`"),
+        _ if word.starts_with('-') => format!("this command has no option `{word}`"),
+        _ => format!("`{word}` is one argument too many"),
+    };
+    let meant = error.get(meant).map(|meant| format!("did you mean `{meant}`?"));
+    Some(Error::input(message).hint(meant.unwrap_or_else(|| "--help lists what there is".to_owned())))
 }
 
 /// Reads a whole number between two others.
@@ -256,12 +269,15 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_option_gets_no_advice_that_does_not_help() {
-        let said = |option: &str| {
-            let error = Cli::try_parse_from(["gauntlet", "run", option]).unwrap_err();
-            without_useless_advice(error).to_string()
-        };
-        assert!(!said("--bogus").contains("tip"), "{}", said("--bogus"));
-        assert!(said("--onyl").contains("'--only'"), "{}", said("--onyl"));
+    fn unknown_words_are_told_with_what_was_probably_meant() {
+        for (arguments, message, hint) in [
+            (&["run", "--onyl"][..], "this command has no option `--onyl`", "did you mean `--only`?"),
+            (&["run", "--bogus"], "this command has no option `--bogus`", "--help lists what there is"),
+            (&["run", "a", "b"], "`b` is one argument too many", "--help lists what there is"),
+            (&["doctr"], "there is no command `doctr`", "did you mean `doctor`?"),
+        ] {
+            let error = explained(&Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err()).unwrap();
+            assert_eq!((error.message.as_str(), error.hints[0].as_str()), (message, hint));
+        }
     }
 }

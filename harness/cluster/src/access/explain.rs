@@ -10,7 +10,7 @@ use x509_parser::pem::parse_x509_pem;
 use x509_parser::time::ASN1Time;
 
 /// What libraries say of a connection, what that means, and what to do about it, before the name of the kubeconfig.
-const KNOWN: [(&str, &str, &str); 10] = [
+const KNOWN: [(&str, &str, &str); 11] = [
     (
         "Connection refused",
         "nobody listens there (connection refused)",
@@ -19,6 +19,11 @@ const KNOWN: [(&str, &str, &str); 10] = [
     ("failed to lookup address", "there is no host of that name", "mend the address `server`"),
     (
         "certificate expired",
+        "its certificate has expired",
+        "renew the cluster's certificates; there is nothing to change",
+    ),
+    (
+        "invalid peer certificate: Expired",
         "its certificate has expired",
         "renew the cluster's certificates; there is nothing to change",
     ),
@@ -179,6 +184,7 @@ mod tests {
             (https, page.as_str(), None, "load balancer does (503)", "behind it"),
             (https, "Unauthorized (401 Unauthorized)", date, "expired on Jan  1", "renew"),
             (https, "received fatal alert: CertificateExpired", date, "expired on Jan  1", "renew"),
+            (https, "invalid peer certificate: Expired", None, "has expired", "renew"),
             (https, "Connection refused (os error 111)", date, "nobody listens", "start the cluster"),
             (http, "Connection reset by peer (os error 104)", None, "TLS", "https://"),
             (http, "Client sent an HTTP request to an HTTPS server. (400)", None, "TLS", "https://"),
