@@ -89,12 +89,18 @@ impl Command {
 /// Runs `agent ARGS…` (without the program's name) to its end. Errors go to standard error; the exit code is 0 on
 /// success, 2 for a bad command line, 1 for everything else.
 pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let args = std::iter::once(OsString::from("agent")).chain(args);
-    match Cli::try_parse_from(args) {
+    let args: Vec<OsString> = std::iter::once(OsString::from("agent")).chain(args).collect();
+    match Cli::try_parse_from(&args) {
         Ok(Cli { command }) => {
             lifecycle::run_program("agent", if command.serves() { "info" } else { "warn" }, run(command))
         }
-        Err(error) => lifecycle::usage_error(&error),
+        Err(error) => {
+            let code = lifecycle::usage_error(&error);
+            if error.use_stderr() && args.get(1).is_some_and(|command| command == "nats") {
+                eprintln!("{}", nats_cli::IS_A_PART);
+            }
+            code
+        }
     }
 }
 

@@ -44,6 +44,10 @@ use serde_json::{Value, json};
 use crate::output;
 use api::{Api, refusal};
 
+/// For whoever asks for what is absent.
+pub(crate) const IS_A_PART: &str =
+    "on an embedded cluster `nats` has only a part of its commands and options; `--cluster kind` runs the real one";
+
 /// The two files of a backup.
 const META: &str = "backup.json";
 const DATA: &str = "stream.tar.s2";
@@ -135,10 +139,7 @@ pub async fn run(args: NatsArgs) -> Result<()> {
     let contexts = context::Contexts::of_user();
     match args.command {
         Command::Context(command) => command.run(&contexts, args.connection),
-        Command::Absent(words) => bail!(
-            "`nats {}` is not among the commands of an embedded cluster's nats-box; `--cluster kind` runs the real image",
-            words.first().map_or("", String::as_str)
-        ),
+        Command::Absent(words) => bail!("there is no `nats {}`: {IS_A_PART}", words.first().map_or("", String::as_str)),
         Command::Connected(command) => {
             let connection = match args.no_context {
                 true => args.connection.or(context::Connection::of_environment()),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use async_nats::jetstream::ErrorCode;
+use async_nats::jetstream::context::{GetStreamError, GetStreamErrorKind};
 use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
 use futures::{StreamExt, stream};
 use gauntlet_core::checkers::nats_consumer::STALE_ANSWERS;
@@ -22,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// Reads the stream from its first sequence to its last. Each request is tried for `timeout`, so that a long stream may take longer and
 /// one lost answer does not undo what was read. An answer that ends before what the stream acknowledged is asked for again for as long as it
-/// may be a stale one.
+/// may be a stale one. A stream that is still not found after `timeout` holds nothing.
 ///
 /// # Errors
 /// Not all of it could be read; the history then holds a failed dump.
@@ -64,11 +65,20 @@ async fn open(workload: &NatsWorkload, name: &str, expected: u64) -> Result<Stre
     Ok(stream)
 }
 
+/// Whether JetStream says that it has no such stream.
+fn is_not_found(error: &anyhow::Error) -> bool {
+    let kind = error.downcast_ref::<GetStreamError>().map(GetStreamError::kind);
+    matches!(kind, Some(GetStreamErrorKind::JetStream(error)) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
+}
+
 async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, timeout: Duration) -> Result<u64> {
     let acknowledged = recorder.history().context("the history cannot be read")?.last_acknowledged(name);
     let may_be_stale = Instant::now() + STALE_ANSWERS;
     let expected = || if Instant::now() < may_be_stale { acknowledged } else { 0 };
-    let stream = &repeated(timeout, || open(workload, name, expected())).await?;
+    let stream = &match repeated(timeout, || open(workload, name, expected())).await {
+        Err(error) if is_not_found(&error) => return Ok(0),
+        opened => opened?,
+    };
     let state = &stream.cached_info().state;
     // An empty stream has a last sequence below its first.
     let sequences = stream::iter(state.first_sequence..=state.last_sequence);

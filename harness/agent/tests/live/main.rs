@@ -39,6 +39,7 @@ live_test::main_of_waiting_tests![
     nats::durable_consumer_gets_every_message_though_the_streams_leader_dies,
     nats::without_quorum_nothing_is_acknowledged,
     nats::messages_of_another_client_in_the_same_stream_are_not_judged,
+    nats::messages_of_a_stream_that_is_gone_are_found_lost,
     nats::message_taken_from_the_stream_is_found_lost,
     node::traffic_is_cut_counted_and_restored,
     node::what_is_started_in_a_held_container_stands_still_until_it_is_released,

@@ -108,6 +108,20 @@ pub fn message_taken_from_the_stream_is_found_lost() {
     assert!(matches!(&report.findings[..], [Anomaly::Lost { .. }]), "{report:?}");
 }
 
+pub fn messages_of_a_stream_that_is_gone_are_found_lost() {
+    require(&["nats-server"]);
+    let servers = Nats::single();
+    let workload = AGENT.workload("nats", &servers.env(), json!({"verify_timeout_ms": 3000}));
+    workload.await_ok(100, Duration::from_secs(20));
+    workload.say("stop").unwrap();
+    let mut remove = std::process::Command::new(crate::PROGRAM);
+    assert!(
+        remove.args(["nats", "stream", "rm", "GAUNTLET", "-f"]).args(servers.options()).status().unwrap().success()
+    );
+    let report = nats::check(&workload.verified_history(), "GAUNTLET", 100);
+    assert!(report.published.lost >= 100, "{report:?}");
+}
+
 fn now_us() -> u64 {
     std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_micros() as u64
 }

@@ -95,6 +95,7 @@ pub fn scripts_make_streams_consumers_and_buckets_and_use_them() {
         ("kv del settings colour -f", true, ""),
         ("kv get settings colour", false, "not found"),
         ("request nobody hello", false, "no responders"),
+        ("kv history settings colour", false, "--cluster kind"),
         ("bench orders.new", false, "--cluster kind"),
     ] {
         let output = nats(&servers, &command.split(' ').collect::<Vec<_>>());
