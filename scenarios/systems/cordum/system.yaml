@@ -865,6 +865,10 @@ accepted:
     subject: nats
     overlays: [base, local]
     reason: the base has no volume for NATS, so its streams are gone with its pod (finding 42)
+  - promise: kubernetes.keeps-data
+    subject: nats
+    overlays: [helm]
+    reason: a single NATS that loses its power forgets what it has not synced, and a young stream as a whole (finding 45)
   - promise: scaling
     check: autoscaler.load/maximum-starts
     overlays: [production]

@@ -2,6 +2,10 @@
 # listens.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: liveness-asks-the-wrong-port
+  annotations:
+    gauntlet.test/check: deployment.ready/stays-ready
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: controller-takes-old-clients
   annotations:
     gauntlet.test/breaks: ingress.production
+    gauntlet.test/check: ingress.routes/tls-versions
 resources:
   - ../../../deploy/k8s/production
   - controller.yaml

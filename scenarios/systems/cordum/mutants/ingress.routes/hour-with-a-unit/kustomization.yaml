@@ -5,6 +5,7 @@ metadata:
   name: hour-with-a-unit
   annotations:
     gauntlet.test/breaks: ingress.production
+    gauntlet.test/check: ingress.routes/timeouts-as-set
 resources:
   - ../../../deploy/k8s/production
 patches:

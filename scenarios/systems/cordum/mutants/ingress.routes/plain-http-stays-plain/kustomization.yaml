@@ -5,6 +5,7 @@ metadata:
   name: plain-http-stays-plain
   annotations:
     gauntlet.test/breaks: ingress.production
+    gauntlet.test/check: ingress.routes/https-redirect
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: alert-for-a-service-that-was-renamed
   annotations:
     gauntlet.test/breaks: monitoring
+    gauntlet.test/check: monitoring.scrape/alert-fires
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: alert-with-a-mistake
   annotations:
     gauntlet.test/breaks: monitoring
+    gauntlet.test/check: monitoring.scrape/alert-silent
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: rules-looked-at-once-an-hour
   annotations:
     gauntlet.test/breaks: monitoring
+    gauntlet.test/check: monitoring.scrape/alert-waits
 resources:
   - ../../../deploy/k8s/production
 patches:

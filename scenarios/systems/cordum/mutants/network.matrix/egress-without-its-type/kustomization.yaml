@@ -6,6 +6,7 @@ metadata:
   name: egress-without-its-type
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: every-namespace-gets-in
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: look-alikes-get-in
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/k8s/production
 patches:
