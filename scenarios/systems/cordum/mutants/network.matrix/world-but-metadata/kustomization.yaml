@@ -5,6 +5,7 @@ metadata:
   name: world-but-metadata
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/k8s/production
 patches:

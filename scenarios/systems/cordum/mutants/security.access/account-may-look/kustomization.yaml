@@ -5,6 +5,7 @@ metadata:
   name: account-may-look
   annotations:
     gauntlet.test/breaks: security.token
+    gauntlet.test/check: security.access/permissions
 resources:
   - ../../../deploy/k8s/production
   - binding.yaml

@@ -5,6 +5,7 @@ metadata:
   name: privileges-left-to-the-default
   annotations:
     gauntlet.test/breaks: security.hardened
+    gauntlet.test/check: security.pods/confinement
 resources:
   - ../../../deploy/k8s/production
 patches:

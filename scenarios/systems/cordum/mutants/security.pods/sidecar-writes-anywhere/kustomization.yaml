@@ -5,6 +5,7 @@ metadata:
   name: sidecar-writes-anywhere
   annotations:
     gauntlet.test/breaks: security.token
+    gauntlet.test/check: security.pods/confinement
 resources:
   - ../../../deploy/k8s/production
 patches:

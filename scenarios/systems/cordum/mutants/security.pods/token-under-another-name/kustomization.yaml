@@ -5,6 +5,7 @@ metadata:
   name: token-under-another-name
   annotations:
     gauntlet.test/breaks: security.hardened
+    gauntlet.test/check: security.pods/confinement
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: nats-clients-without-certificates
   annotations:
     gauntlet.test/breaks: nats.cluster
+    gauntlet.test/check: security.tls/mutual-tls
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: redis-bus-in-plain-text
   annotations:
     gauntlet.test/breaks: redis.cluster
+    gauntlet.test/check: security.tls/mutual-tls
 resources:
   - ../../../deploy/k8s/production
 patches:
