@@ -39,7 +39,7 @@ const TELLING: Duration = Duration::from_secs(2);
 /// How often the power is cut at the most.
 const CUTS: usize = 3;
 
-/// Operations of every client before a cut: ten seconds, so that there is more to lose than a store may lose.
+/// Operations of every client before a cut.
 const WRITTEN: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
@@ -148,6 +148,11 @@ fn may_lose(synced_within: Duration) -> Duration {
     if synced_within.is_zero() { Duration::ZERO } else { synced_within + LATE }
 }
 
+/// How long clients write before a cut, so that disks can lose more than any of the stores may.
+fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
+    may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + TELLING * 2
+}
+
 /// Starts the pod that tells what a disk like that of the store loses, beside one of its members.
 async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
     let (namespace, name) = &store.claim;
@@ -205,9 +210,11 @@ impl Trial<'_> {
         let (ctx, within) = (self.ctx, self.ctx.deployment().contract.steady_state.within.0);
         let (control, writers) = Writers::alone(ctx).await?;
         let is_store = |name: &str| self.stores.iter().any(|store| store.name() == name);
+        let writing = writing_time(self.stores.iter().map(|store| store.may_lose));
         let mut cuts: Vec<Cut> = Vec::new();
         let (injected_us, healed_us) = loop {
-            writers.fleet().progress_of(is_store, WRITTEN, WRITTEN_WITHIN).await?;
+            let written = writers.fleet().progress_of(is_store, WRITTEN, WRITTEN_WITHIN);
+            tokio::join!(written, tokio::time::sleep(writing)).0?;
             let outage = NodeOutage::new(self.nodes.clone(), Outage::Stop);
             let Some(observed) = ctx.with_fault(outage, &control, async { Ok(()) }).await? else {
                 return writers.finish().await.map(drop);
@@ -316,5 +323,13 @@ mod tests {
         let found = on_disks(deployment, &snapshot);
         let found: Vec<(&str, u64)> = found.iter().map(|it| (it.name(), it.may_lose.as_secs())).collect();
         assert_eq!(found, [("nats", 2)]);
+    }
+
+    #[test]
+    fn clients_write_for_long_enough_that_a_cut_can_tell() {
+        let may_lose = [0, 2, 120].map(Duration::from_secs);
+        let writing = writing_time(may_lose.into_iter());
+        assert!(writing < WRITTEN_BACK);
+        assert!(may_lose.iter().all(|time| Cut { at_us: 0, lost_us: micros(writing) }.tells(*time)));
     }
 }
