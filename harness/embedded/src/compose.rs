@@ -86,6 +86,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         ca_certificate: pki.ca_pem().to_owned(),
         volumes_root: paths.volumes(),
         node_grace: config.node_grace(),
+        namespace_grace: Duration::from_secs(config.namespace_grace_seconds.into()),
         ..platform::Config::default()
     };
 

@@ -46,6 +46,9 @@ pub struct Config {
     /// After how many seconds of silence a node counts as lost; its heartbeats come five times as often.
     #[serde(default = "default_node_grace")]
     pub node_grace_seconds: u32,
+    /// How long after its deletion the content of a namespace stays, so that `kubectl delete -f` still finds it. 0 is not at all.
+    #[serde(default)]
+    pub namespace_grace_seconds: u32,
     /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`: connections are sent to pods
     /// that have just gone. 0 is at once.
     #[serde(default)]
@@ -125,6 +128,7 @@ impl Config {
             port: 0,
             detached: false,
             node_grace_seconds: default_node_grace(),
+            namespace_grace_seconds: 0,
             min_sync_period_seconds: 0,
             peer_delay_milliseconds: 0,
             image_pull_milliseconds: 0,

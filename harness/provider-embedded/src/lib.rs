@@ -69,6 +69,9 @@ const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 /// CoreDNS's default for the names of a cluster, which K3s and EKS leave as it is. Some clusters have 30 s, and recent ones of kubeadm none.
 const DNS_CACHE_SECONDS: u32 = 5;
 
+/// `namespaceDeletionGracePeriod` of Kubernetes' namespace controller.
+const NAMESPACE_GRACE_SECONDS: u32 = 5;
+
 /// The reserved node, as the embedded cluster names it.
 const RESERVED_NODE: &str = "control-plane";
 
@@ -131,6 +134,8 @@ impl Provider for Embedded {
         config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
         config.state_dir.clone_from(&self.state_dir);
         config.detached = wanted.detached;
+        // People use clusters that stay. A run would only wait for its own namespaces.
+        config.namespace_grace_seconds = if wanted.detached { NAMESPACE_GRACE_SECONDS } else { 0 };
         config.port = wanted.port;
         config.host_access = self.host_access;
         if !self.ideal {

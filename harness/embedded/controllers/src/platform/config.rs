@@ -12,6 +12,8 @@ pub struct Config {
     pub volumes_root: PathBuf,
     /// How long a node may be silent before it counts as lost. Kubernetes: 50 s.
     pub node_grace: Duration,
+    /// How long after its deletion the content of a namespace stays.
+    pub namespace_grace: Duration,
     /// Nodes get a /24 of this /16 each, as `10.244.3.0/24`: the first two numbers.
     pub pod_network: [u8; 2],
 }
@@ -21,6 +23,7 @@ impl Default for Config {
         Self {
             ca_certificate: String::new(),
             volumes_root: std::env::temp_dir().join("gauntlet-volumes"),
+            namespace_grace: Duration::ZERO,
             node_grace: Duration::from_secs(50),
             pod_network: [10, 244],
         }

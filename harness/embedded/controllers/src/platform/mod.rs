@@ -42,7 +42,7 @@ pub fn controllers(config: &Config) -> Vec<Box<dyn Controller>> {
         Box::new(endpoints::EndpointSlices),
         Box::new(endpoints::LegacyEndpoints),
         Box::new(garbage::GarbageCollector),
-        Box::new(namespaces::Namespaces),
+        Box::new(namespaces::Namespaces { grace: config.namespace_grace }),
         Box::new(nodes::NodeLifecycle {
             grace: config.node_grace,
             since: chrono::Utc::now(),

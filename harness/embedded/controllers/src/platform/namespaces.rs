@@ -1,6 +1,7 @@
 //! The end of a namespace: its content goes first, pods before everything else, and then the namespace itself.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object::{self, list_at};
@@ -14,7 +15,10 @@ use crate::runtime::{Action, Change, Controller, Plan, View};
 const FINALIZER: &str = "kubernetes";
 
 /// Empties namespaces that are being deleted.
-pub struct Namespaces;
+pub struct Namespaces {
+    /// How long after its deletion the content of a namespace stays.
+    pub grace: Duration,
+}
 
 impl Controller for Namespaces {
     fn component(&self) -> &'static str {
@@ -39,10 +43,14 @@ impl Controller for Namespaces {
         if leaving { vec![key] } else { Vec::new() }
     }
 
-    fn plan(&mut self, view: &View, key: &ObjectKey, _now: DateTime<Utc>) -> Plan {
-        match view.get(&NAMESPACES, key) {
-            Some(namespace) if object::is_deleting(namespace) => Plan::of(empty(view, namespace)),
-            _ => Plan::default(),
+    fn plan(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>) -> Plan {
+        let Some(namespace) = view.get(&NAMESPACES, key).filter(|namespace| object::is_deleting(namespace)) else {
+            return Plan::default();
+        };
+        let deleted = timestamp::parse(object::str_at(namespace, "/metadata/deletionTimestamp")).unwrap_or(now);
+        match self.grace.saturating_sub((now - deleted).to_std().unwrap_or_default()) {
+            Duration::ZERO => Plan::of(empty(view, namespace)),
+            left => Plan { actions: vec![], recheck: Some(left) },
         }
     }
 }
@@ -192,7 +200,17 @@ mod tests {
     }
 
     fn actions(objects: Vec<(GroupResource, Value)>) -> Vec<Action> {
-        Namespaces.plan(&View::of(objects), &ObjectKey::new("", "ns"), Utc::now()).actions
+        Namespaces { grace: Duration::ZERO }.plan(&View::of(objects), &ObjectKey::new("", "ns"), Utc::now()).actions
+    }
+
+    #[test]
+    fn content_stays_for_the_grace_period() {
+        let view = View::of(vec![namespace(json!(["kubernetes"])), (CONFIG_MAPS, object("c", None))]);
+        for (now, actions, recheck) in [("2030-01-01T00:00:02Z", 0, Some(3)), ("2030-01-01T00:00:05Z", 1, None)] {
+            let mut controller = Namespaces { grace: Duration::from_secs(5) };
+            let plan = controller.plan(&view, &ObjectKey::new("", "ns"), now.parse().unwrap());
+            assert_eq!((plan.actions.len(), plan.recheck), (actions, recheck.map(Duration::from_secs)), "{now}");
+        }
     }
 
     #[test]

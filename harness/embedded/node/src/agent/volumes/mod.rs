@@ -203,7 +203,7 @@ impl Volumes {
         } else if let Some(spec) = volume.get("csi") {
             return Err(not_registered(object::str_at(spec, "/driver")));
         } else {
-            return Err("this kind of volume is not supported".into());
+            return Err("embedded clusters do not support this kind of volume".into());
         };
         Ok(Volume { path, read_only: false, needs_syncs: false })
     }
@@ -227,7 +227,10 @@ impl Volumes {
             self.give(&path).map_err(|error| error.to_string())?;
             return Ok(path);
         }
-        Err(format!("persistentvolume \"{}\" is neither hostPath nor local", object::name(volume)))
+        Err(format!(
+            "persistentvolume \"{}\" is neither hostPath nor local, and embedded clusters mount no others",
+            object::name(volume)
+        ))
     }
 
     /// Whether the volume loses what is not synced. Files of the machine do not: they are somebody's.
