@@ -11,6 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const SEEN: usize = 2;
 const IN_ALL: i32 = 3;
 
+/// The reason of probes that fail. They do at every start and during faults, so what came before a scenario says nothing.
+const OF_PROBES: &str = "Unhealthy";
+const SEEN_OF_PROBES: usize = 3;
+
 /// Reasons that are the cluster's or come to nothing.
 const OF_NO_ACCOUNT: [&str; 4] =
     ["DNSConfigForming", "MissingClusterDNS", "FailedToRetrieveImagePullSecret", "FailedToUpdateEndpointSlices"];
@@ -29,6 +33,7 @@ struct Warning {
     name: String,
     text: String,
     count: i32,
+    is_of_probe: bool,
     seen: Vec<Timestamp>,
 }
 
@@ -60,6 +65,7 @@ impl Warnings {
             name: about.name.clone().unwrap_or_default(),
             text: String::new(),
             count: 0,
+            is_of_probe: reason == OF_PROBES,
             seen: vec![],
         });
         let series = event.series.as_ref().and_then(|series| series.count);
@@ -76,8 +82,10 @@ impl Warnings {
         since: Timestamp,
     ) -> BTreeMap<String, Repeated> {
         let mut repeated: BTreeMap<String, Repeated> = BTreeMap::new();
-        let is_repeated =
-            |it: &&Warning| it.count >= IN_ALL && it.seen.iter().filter(|at| **at >= since).count() >= SEEN;
+        let is_repeated = |it: &&Warning| {
+            let seen = it.seen.iter().filter(|at| **at >= since).count();
+            it.count >= IN_ALL && seen >= if it.is_of_probe { SEEN_OF_PROBES } else { SEEN }
+        };
         for warning in self.0.values().filter(is_repeated) {
             let is_pod = warning.kind == "Pod";
             let has_it = |workload: &&Workload| {
@@ -131,6 +139,9 @@ mod tests {
         assert_eq!(repeated(&[(claim(1), 5), (claim(2), 11), (claim(3), 13)]), ["data"]);
         assert!(repeated(&[(claim(5), 5), (claim(6), 7), (claim(7), 11)]).is_empty(), "once since then");
         assert!(repeated(&[(claim(1), 11), (claim(2), 13)]).is_empty(), "twice in all");
+        let probe = |count| event("StatefulSet", "db", "Unhealthy", count);
+        assert!(repeated(&[(probe(3), 11), (probe(4), 13)]).is_empty(), "twice during an earlier fault");
+        assert_eq!(repeated(&[(probe(3), 11), (probe(4), 13), (probe(5), 15)]), ["db"]);
         let made_by_hand = |count| event("CronJob", "gauntlet-backup", "UnexpectedJob", count);
         assert!(repeated(&[(made_by_hand(3), 11), (made_by_hand(4), 13)]).is_empty());
         let autoscaler = |count| event("HorizontalPodAutoscaler", "web", "FailedGetResourceMetric", count);
