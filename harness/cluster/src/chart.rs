@@ -3,6 +3,8 @@
 use crate::host::pypi;
 use crate::render::{self, Rendered, Renderer};
 use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::namespace::placed;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -17,10 +19,6 @@ const HOOK: &str = "helm.sh/hook";
 /// Hooks of an installation. Those of upgrades, rollbacks, deletions and tests are no part of what is deployed.
 const INSTALLED: [&str; 3] = ["pre-install", "post-install", "crd-install"];
 
-/// How the names of kinds end that live in no namespace.
-const OF_CLUSTER: [&str; 6] =
-    ["Namespace", "CustomResourceDefinition", "PersistentVolume", "Class", "WebhookConfiguration", "APIService"];
-
 /// A rendered chart.
 #[derive(Debug)]
 pub struct Chart {
@@ -30,20 +28,10 @@ pub struct Chart {
 }
 
 impl Chart {
-    /// Its objects, as `helm install --namespace` places them. The API ignores a namespace on what lives in none, so only the usual
-    /// kinds of that sort are told apart.
+    /// Its objects, as `helm install --namespace` places them.
     pub fn installed_in(self, namespace: Option<&str>) -> Rendered {
-        let mut objects: Vec<Value> = self.documents.into_iter().flat_map(|document| document.objects).collect();
-        for object in &mut objects {
-            let kind = object["kind"].as_str().unwrap_or_default();
-            let is_of_cluster = kind.starts_with("Cluster") || OF_CLUSTER.iter().any(|end| kind.ends_with(end));
-            let metadata = object.get_mut("metadata").and_then(Value::as_object_mut);
-            if let (Some(namespace), Some(metadata), false) = (namespace, metadata, is_of_cluster)
-                && metadata.get("namespace").and_then(Value::as_str).is_none_or(str::is_empty)
-            {
-                metadata.insert("namespace".to_owned(), namespace.into());
-            }
-        }
+        let objects: Vec<Value> = self.documents.into_iter().flat_map(|document| document.objects).collect();
+        let objects = placed(Manifest::rendered(&objects), namespace).into_iter().map(|it| it.object).collect();
         Rendered { objects, by: self.by }
     }
 }

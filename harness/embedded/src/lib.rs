@@ -45,7 +45,6 @@ mod user_namespace;
 pub use clean::{clean, clean_dead, stop};
 pub use embedded_apimachinery::delays::{Delay, DelayKind};
 pub use embedded_apiserver::refusals;
-pub use embedded_controllers::platform::catalog::is_namespaced;
 pub use embedded_controllers::platform::volumes::{LOCAL_PROVISIONER, PROVISIONER};
 pub use embedded_node::agent::load::Load;
 pub use embedded_node::image::{ImageRecipe, RecipeFile};

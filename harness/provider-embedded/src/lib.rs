@@ -33,10 +33,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
+/// What Kubernetes' API knows without a cluster: which kinds live in namespaces, and what it says to objects that it would refuse.
+pub use gauntlet_embedded::refusals;
 /// Programs that launch such clusters call it first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
-/// What Kubernetes' API knows without a cluster: which kinds live in namespaces, and what it says to objects that it would refuse.
-pub use gauntlet_embedded::{is_namespaced, refusals};
 
 /// How long a cluster may take until its API answers. It takes about a second; a loaded machine takes longer.
 const READY_WITHIN: Duration = Duration::from_secs(60);

@@ -1,11 +1,11 @@
 //! Manifests as people have them: a kustomization, a chart of Helm, a folder of files, one file, or standard input; each
 //! object with its file.
 
-use super::namespace::placed;
 use gauntlet_cluster::chart::{self, Chart};
 use gauntlet_cluster::render::{self, Rendered, Renderer};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::namespace::placed;
 use gauntlet_core::{Error, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -1,32 +1,7 @@
-//! The namespace of objects that name none, as `kubectl apply -n` has it: who is put there, and when that would help.
+//! When it would help to name a namespace for objects that name none.
 
 use gauntlet_core::lint::Problem;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_provider_embedded::is_namespaced;
-use serde_json::Value;
 use std::collections::BTreeMap;
-
-/// Puts objects that name no namespace into the one that is given. Those that live in none stay as they are. Custom resources live in
-/// one unless their definition is among the manifests and says otherwise.
-pub fn placed(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {
-    let Some(namespace) = namespace else { return manifests };
-    let definitions = manifests.iter().filter(|manifest| manifest.kind() == "CustomResourceDefinition");
-    let of_cluster = definitions.map(|manifest| &manifest.object["spec"]).filter(|spec| spec["scope"] == "Cluster");
-    let of_cluster: Vec<[Value; 2]> =
-        of_cluster.map(|spec| [spec["group"].clone(), spec["names"]["kind"].clone()]).collect();
-    for manifest in &mut manifests {
-        let is_of_cluster =
-            || of_cluster.iter().any(|[group, kind]| *group == manifest.group() && *kind == manifest.kind());
-        let has_one = is_namespaced(manifest.group(), manifest.kind()).unwrap_or_else(|| !is_of_cluster());
-        if !has_one || manifest.stated_namespace().is_some() {
-            continue;
-        }
-        if let Some(metadata) = manifest.object.get_mut("metadata").and_then(Value::as_object_mut) {
-            metadata.insert("namespace".to_owned(), namespace.into());
-        }
-    }
-    manifests
-}
 
 /// How objects that name no namespace find what they refer to; nothing where that is not the problem. Of several namespaces the one
 /// that most problems lead to.
@@ -43,53 +18,12 @@ pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String>
 mod tests {
     use super::*;
     use gauntlet_core::lint;
-    use gauntlet_core::manifests::Manifests;
-    use serde_json::json;
+    use gauntlet_core::manifests::namespace::placed;
+    use gauntlet_core::manifests::{Manifest, Manifests};
+    use serde_json::{Value, json};
 
     fn manifest(object: Value) -> Manifest {
         Manifest { object, file: "f".to_owned() }
-    }
-
-    #[test]
-    fn only_objects_that_live_in_namespaces_and_name_none_are_put_into_one() {
-        let definition = |kind: &str, scope: &str| {
-            let spec = json!({"group": "example.com", "scope": scope, "names": {"kind": kind}});
-            json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": kind},
-                "spec": spec})
-        };
-        for (version, kind, stated, expected) in [
-            ("v1", "ConfigMap", None, Some("shop")),
-            ("v1", "ConfigMap", Some(""), Some("shop")),
-            ("v1", "ConfigMap", Some("other"), Some("other")),
-            ("apps/v1", "Deployment", None, Some("shop")),
-            ("rbac.authorization.k8s.io/v1", "RoleBinding", None, Some("shop")),
-            ("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", None, None),
-            ("v1", "Namespace", None, None),
-            ("v1", "PersistentVolume", None, None),
-            ("storage.k8s.io/v1", "CSIDriver", None, None),
-            ("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", None, None),
-            ("example.com/v1", "Shop", None, Some("shop")),
-            ("example.com/v1", "Region", None, None),
-            ("example.org/v1", "Region", None, Some("shop")),
-        ] {
-            let mut object = json!({"apiVersion": version, "kind": kind, "metadata": {"name": "web"}});
-            if let Some(stated) = stated {
-                object["metadata"]["namespace"] = stated.into();
-            }
-            let definitions = [definition("Shop", "Namespaced"), definition("Region", "Cluster")];
-            let all = [object].into_iter().chain(definitions).map(manifest).collect();
-            let placed = placed(all, Some("shop"));
-            assert_eq!(placed[0].stated_namespace(), expected, "{version} {kind} {stated:?}");
-            assert!(placed[1..].iter().all(|definition| definition.stated_namespace().is_none()));
-        }
-    }
-
-    #[test]
-    fn subjects_of_bindings_stay_as_they_are() {
-        let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "web"},
-            "subjects": [{"kind": "ServiceAccount", "name": "web"}]});
-        let placed = placed(vec![manifest(binding.clone())], Some("shop"));
-        assert_eq!(placed[0].object["subjects"], binding["subjects"]);
     }
 
     /// A Deployment that names no namespace, and its settings in one.

@@ -6,6 +6,7 @@ pub mod autoscaler;
 pub mod certificate;
 pub mod connections;
 pub mod endpoint;
+pub mod namespace;
 pub mod placement;
 pub mod rights;
 pub mod room;

@@ -60,12 +60,6 @@ pub const BUILTIN: &[(GroupResource, &str, bool)] = &[
     (VOLUME_ATTACHMENTS, "VolumeAttachment", false),
 ];
 
-/// Whether objects of a built-in kind live in namespaces. `None` when the group has no such kind.
-pub fn is_namespaced(group: &str, kind: &str) -> Option<bool> {
-    let known = BUILTIN.iter().find(|(resource, name, _)| *name == kind && resource.group == group);
-    known.map(|(_, _, namespaced)| *namespaced)
-}
-
 /// What a kind is called among resources, and whether it lives in namespaces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kind {
