@@ -11,6 +11,9 @@ use std::sync::LazyLock;
 /// Of a value of several lines, lines of this length are looked for by themselves.
 const SHORTEST_LINE: usize = 8;
 
+/// Values of this length are looked for in capitals and in small letters, too. Shorter ones are often words, which logs have anyway.
+const SHORTEST_RECASED: usize = 12;
+
 /// Longer values are looked for as they are and in base64 only: of a file nobody prints more.
 const LONGEST_ENCODED: usize = 4096;
 
@@ -70,6 +73,9 @@ pub fn forms(value: &[u8]) -> Vec<String> {
             forms.push(text.replace(' ', "+"));
         }
         forms.push(text.to_owned());
+        if text.len() >= SHORTEST_RECASED {
+            forms.extend([text.to_uppercase(), text.to_lowercase()]);
+        }
     }
     if value.len() <= LONGEST_ENCODED {
         forms.extend(aligned(padded.as_bytes()));
@@ -111,4 +117,16 @@ fn aligned(value: &[u8]) -> Vec<String> {
         }
     }
     forms
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_values_are_looked_for_in_either_case() {
+        let has = |value: &str, form: &str| forms(value.as_bytes()).iter().any(|found| found == form);
+        assert!(has("Zq7-horse-Battery", "ZQ7-HORSE-BATTERY") && has("Zq7-horse-Battery", "zq7-horse-battery"));
+        assert!(!has("Warning", "WARNING"));
+    }
 }
