@@ -2,6 +2,7 @@
 
 use crate::ingress::rate::Limit;
 use crate::ingress::table::Annotations;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
@@ -21,15 +22,8 @@ fn milliseconds(period: &Value) -> Option<u64> {
         Value::Number(seconds) => return seconds.as_u64().filter(|seconds| *seconds > 0).map(|seconds| seconds * 1000),
         period => period.as_str()?,
     };
-    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
-    let unit = match unit {
-        "ms" => 1,
-        "s" | "" => 1000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        _ => return None,
-    };
-    number.parse::<u64>().ok().filter(|number| *number > 0).map(|number| number * unit)
+    let time = text.parse().map(HumanDuration::from_secs).ok().or_else(|| HumanDuration::parse(text))?;
+    u64::try_from(time.0.as_millis()).ok().filter(|millis| *millis > 0)
 }
 
 /// Origins and methods for CORS, in the words of the annotations that say the same. Empty where there is nothing to ask for.
