@@ -466,6 +466,8 @@ pub enum NotObserved {
     NoSuchService,
     /// No other member of a store said what it sees.
     NoMemberAnswered,
+    /// The members of a store name replicas at these addresses, which no pod has.
+    UnknownReplicas { addresses: Vec<String> },
     /// The client sent a request each `every_us` and not each `told_us`, since the machine was too busy.
     BusyMachine { every_us: u64, told_us: u64 },
     /// Probes of these pods had no answer in time, or their containers were not created, while so many tasks could run at once on so

@@ -102,6 +102,15 @@ pub fn not_observed(reason: &NotObserved) -> String {
             "its cause does not follow from its expression; name series under which it fires in the contract, such as \
              `firesWhen: ['redis_up{job=\"redis\"} 0']`"
         }
+        NotObserved::NoSeries { alert } => {
+            return format!("no target has a metric of the alert {alert}, so it is off whatever happens");
+        }
+        NotObserved::MetricOfStandIn { metric } => {
+            return format!("a stand-in that only answers runs in place of the program that has {metric}");
+        }
+        NotObserved::UnknownReplicas { addresses } => {
+            return format!("no pod has the address of the replicas at {}", list(addresses));
+        }
         NotObserved::NoPromtool => "this machine lacks promtool; install Debian's package prometheus",
         NotObserved::NotReplayed { message } => return format!("promtool cannot replay its cause: {message}"),
     };
