@@ -39,7 +39,7 @@ use tokio_postgres::{Client, Config, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
 use crate::postgres_link::{self, with_cause};
-use crate::settings::{env, millis, required};
+use crate::settings::{env, millis};
 
 /// How a system tells of the runs of a job, for stand-ins of single systems too.
 pub use gauntlet_core::history::JobRun;
@@ -87,13 +87,12 @@ pub struct Jobs {
 }
 
 impl Jobs {
-    /// Those of the database whose URL is in this variable.
+    /// Those of a database: by the variable that has its URL, or by a URL with `{NAME}` for values of variables.
     ///
     /// # Errors
-    /// The variable is not set, or has no such URL.
-    pub fn of(variable: &str) -> Result<Self> {
-        let url = required(variable)?;
-        let mut server: Config = url.parse().with_context(|| format!("{variable} is no URL of a PostgreSQL"))?;
+    /// A variable is not set, or there is no such URL.
+    pub fn of(place: &str) -> Result<Self> {
+        let mut server = postgres_link::of_system(place)?;
         server.connect_timeout(ANSWER).application_name("gauntlet");
         Ok(Self { server, client: Arc::default(), has_created_tables: Arc::default() })
     }

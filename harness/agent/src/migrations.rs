@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
 
 use crate::postgres_link::{self, with_cause};
-use crate::settings::{env, millis, required};
+use crate::settings::{env, millis};
 
 /// Several, so that some are made before an interruption and some after it.
 const STEPS: u32 = 5;
@@ -51,13 +51,12 @@ struct Migrations {
     from_zero: bool,
 }
 
-/// Makes the steps that are left, in the database whose URL is in this variable.
+/// Makes the steps that are left, in a database that is named as for [`Jobs::of`](crate::jobs::Jobs::of).
 ///
 /// # Errors
 /// A malformed setting, a database that does not answer, or a step that fails or is not complete.
-pub async fn run(variable: &str) -> Result<()> {
-    let mut server: Config =
-        required(variable)?.parse().with_context(|| format!("{variable} is no URL of a PostgreSQL"))?;
+pub async fn run(place: &str) -> Result<()> {
+    let mut server = postgres_link::of_system(place)?;
     server.connect_timeout(Duration::from_secs(3)).application_name("gauntlet-migrations");
     let migrations = Migrations::from_env()?;
     let client = connect(&server).await?;

@@ -24,6 +24,32 @@ pub fn settings(connect_timeout: Duration) -> Result<Config> {
     Ok(config)
 }
 
+/// The server of a system's own database. `place` is the name of the variable that has its URL, or a URL in which `{NAME}` stands for
+/// the value of a variable.
+///
+/// # Errors
+/// A variable is not set, or what comes of it is no URL of a PostgreSQL.
+pub fn of_system(place: &str) -> Result<Config> {
+    let url = if place.contains("://") { filled(place, required)? } else { required(place)? };
+    url.parse().with_context(|| format!("{place} is no URL of a PostgreSQL"))
+}
+
+/// A URL with values in place of their names, in percent-encoding.
+fn filled(url: &str, value_of: impl Fn(&str) -> Result<String>) -> Result<String> {
+    let encoded = |byte: u8| match byte {
+        b'.' | b'-' | b'_' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let mut parts = url.split('{');
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (name, rest) = part.split_once('}').with_context(|| format!("{url} lacks a closing brace"))?;
+        filled.extend(value_of(name)?.bytes().map(encoded));
+        filled.push_str(rest);
+    }
+    Ok(filled)
+}
+
 /// # Errors
 /// The server cannot be reached, or refuses.
 pub async fn connect(config: &Config) -> Result<Client, tokio_postgres::Error> {
@@ -39,5 +65,26 @@ pub fn with_cause(error: tokio_postgres::Error) -> anyhow::Error {
     match cause {
         Some(cause) => anyhow::anyhow!("{error}: {cause}"),
         None => anyhow::anyhow!("{error}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_gets_the_values_of_variables_whatever_characters_they_have() {
+        let value_of = |name: &str| match name {
+            "HOST" => Ok("db.shop.svc".to_owned()),
+            "PASSWORD" => Ok("a@b/c {d}".to_owned()),
+            _ => anyhow::bail!("{name} is not set"),
+        };
+        let server: Config = filled("postgresql://shop:{PASSWORD}@{HOST}/shop", value_of).unwrap().parse().unwrap();
+        assert_eq!(server.get_password(), Some(&b"a@b/c {d}"[..]));
+        assert_eq!(server.get_hosts(), [tokio_postgres::config::Host::Tcp("db.shop.svc".to_owned())]);
+        for (url, expected) in [("postgresql://{USER}@db", "USER is not set"), ("postgresql://{HOST", "closing brace")]
+        {
+            assert!(filled(url, value_of).unwrap_err().to_string().contains(expected), "{url}");
+        }
     }
 }

@@ -68,6 +68,13 @@ pub enum Finding {
         acknowledged: u64,
         anomalies: Anomalies,
     },
+    /// Of so many accepted jobs, those that ended in other states than the promised one, and how many were done too late.
+    JobsNotDone {
+        of: u64,
+        states: BTreeMap<String, u64>,
+        late: u64,
+        limit_us: u64,
+    },
     /// The longest time without a successful operation while the client was trying.
     Unavailable {
         client: String,

@@ -52,6 +52,7 @@ names! {
     INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported",
     INTACT_BACKUP_RESTORES = "intact-backup-restores",
     JOB_ENDS = "job-ends",
+    JOBS_DONE = "jobs-done",
     JOBS_END_ONCE = "jobs-end-once",
     LOG_ARCHIVED = "log-archived",
     MAJORITY_SERVED = "majority-served",

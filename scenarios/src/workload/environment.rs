@@ -3,7 +3,7 @@
 use super::clients::{Client, Placement};
 use gauntlet_cluster::tokens::{self, Flaw};
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::objective::CLIENTS_WAIT;
+use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
@@ -65,7 +65,9 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
             variables.extend(tls("NATS", store));
         }
         Client::Jobs(pipeline) => {
-            variables.push(value("GATEWAY_URL", origin(&pipeline.submit_url)));
+            if let Some((_, token)) = token_of(deployment, pipeline) {
+                variables.push(value("API_KEY", token));
+            }
             if let Some(key) = &pipeline.key {
                 variables.push(from_secret("API_KEY", &key.secret.value, &key.key.value));
             }
@@ -98,7 +100,15 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
             let consumer = takes.then_some(CONSUMER);
             settings["nats"] = json!({"stream": placement.stream(), "subject": subject, "consumer": consumer});
         }
-        Client::Jobs(_) => {
+        Client::Jobs(pipeline) => {
+            let Pipeline { submit_url, status_url, final_states, key_header, .. } = pipeline;
+            settings["pipeline"] =
+                json!({"submit_url": submit_url, "status_url": status_url, "final_states": final_states});
+            if let Some(header) =
+                token_of(deployment, pipeline).map(|(header, _)| header).or_else(|| key_header.clone())
+            {
+                settings["pipeline"]["key_header"] = header.into();
+            }
             if let Some(HumanDuration(within)) = placement.settled_within {
                 settings["verify_timeout_ms"] = json!(u64::try_from(within.as_millis()).unwrap_or(u64::MAX));
             }
@@ -111,7 +121,7 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
                 json!({
                     "name": endpoint.name, "url": endpoint.url, "address": address, "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract, "pause_ms": pause_ms,
-                    "certificate": endpoint.certificate, "header": token(deployment, endpoint),
+                    "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| token(deployment, name)),
                 })
             };
             settings["op_timeout_ms"] = json!(CLIENTS_WAIT.0.as_millis() as u64);
@@ -121,9 +131,12 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
     settings
 }
 
-/// The header with the token that the contract wants clients of an endpoint to send, and its value.
-fn token(deployment: Deployment<'_>, endpoint: &Endpoint) -> Option<(String, String)> {
-    let name = endpoint.token.as_deref()?;
+fn token_of(deployment: Deployment<'_>, pipeline: &Pipeline) -> Option<(String, String)> {
+    token(deployment, pipeline.token.as_ref()?.as_str())
+}
+
+/// The header with a valid token for that entry of the contract's `tokens`, and its value.
+fn token(deployment: Deployment<'_>, name: &str) -> Option<(String, String)> {
     let check = deployment.tokens().find(|check| check.name.value == name)?;
     // Without a token, refused requests tell what is missing.
     let token = tokens::own().and_then(|keys| keys.token(check, Flaw::None)).ok()?;
@@ -138,20 +151,39 @@ fn tls(prefix: &str, store: &Store) -> Vec<Value> {
     files.map(|(what, file)| json!({"name": format!("{prefix}_TLS_{what}"), "value": format!("{TLS}/{file}")})).to_vec()
 }
 
-/// `scheme://host:port` of a URL.
-fn origin(url: &str) -> String {
-    let after_scheme = url.find("://").map_or(0, |at| at + 3);
-    let end = url[after_scheme..].find('/').map_or(url.len(), |at| after_scheme + at);
-    url[..end].to_owned()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::workload::Load;
+    use gauntlet_core::Seed;
 
     #[test]
-    fn the_origin_of_a_url_has_no_path() {
-        assert_eq!(origin("http://gw.ns.svc:8081/api/v1/jobs"), "http://gw.ns.svc:8081");
-        assert_eq!(origin("http://gw"), "http://gw");
+    fn a_client_of_jobs_is_told_what_the_contract_says_of_its_pipeline() {
+        let placement = Placement {
+            run: "run".into(),
+            fleet: "fault".into(),
+            node: None,
+            image: "agent".into(),
+            load: Load::every_ms(20),
+            seed: Seed(1),
+            settled_within: None,
+            addresses: Default::default(),
+        };
+        for (system, header, has_key) in [
+            ("cordum", json!("X-API-Key"), true),
+            ("volundr", json!("Authorization"), true),
+            ("gorax", Value::Null, false),
+        ] {
+            let contract = crate::systems::load(system).unwrap().contract;
+            let deployment = contract.deployment(None).unwrap();
+            let pipeline = deployment.pipelines().next().unwrap();
+            let client = Client::Jobs(pipeline);
+            let told = &settings(deployment, &client, &placement)["pipeline"];
+            assert_eq!(told["status_url"], pipeline.status_url, "{system}");
+            assert_eq!(told["final_states"], json!(pipeline.final_states), "{system}");
+            assert_eq!(told["key_header"], header, "{system}");
+            let variables = environment(deployment, &client, &placement);
+            assert_eq!(variables.iter().any(|variable| variable["name"] == "API_KEY"), has_key, "{system}");
+        }
     }
 }

@@ -80,6 +80,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
         true => checks::control(ctx, &histories),
         false => Proof::Missing(format!("not every client succeeded {AT_WORK} times without the fault")).into(),
     };
+    checks::jobs_done_without_fault(ctx, &histories);
     if !control.is_clean() {
         checks::transactions_without_fault(ctx, &histories);
     }

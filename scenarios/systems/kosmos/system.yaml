@@ -144,10 +144,13 @@ prerequisites:
 images:
   - name: nuvanta/kosmos-zeus
     runs: {listener: [8000]}
+    # The document names neither user nor database (finding 26).
+    jobs: {accept: &database "postgresql://postgres:{POSTGRES_PASSWORD}@{POSTGRES_HOST}/postgres"}
   - name: nuvanta/kosmos-athena
     runs: {listener: [8000]}
   - name: nuvanta/kosmos-hermes
     runs: {listener: [8000]}
+    jobs: {do: *database}
   - name: nuvanta/kosmos-chronos
     runs: {listener: [8000]}
   - name: dragonflydb/dragonfly
@@ -435,6 +438,18 @@ stores:
     port: 6379
     endpoints: ["dragonfly.kosmos-db.svc:6379"]
     cli: [redis-cli]
+
+# The document does not say how work gets from Zeus to the other agents. Here it is a table of PostgreSQL, and Hermes stands for them.
+pipelines:
+  - name: tasks
+    workload: zeus-orchestrator
+    workers: [hermes]
+    submitUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/jobs
+    statusUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/jobs/{id}
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    overlays: [production, staging]
 
 # What no other table has a word for.
 objects:

@@ -179,6 +179,9 @@ prerequisites:
 images:
   - name: volundr-api
     runs: {listener: [8080]}
+    jobs:
+      accept: &database "postgresql://{DATABASE_USERNAME}:{DATABASE_PASSWORD}@{DATABASE_HOST}:{DATABASE_PORT}/{DATABASE_NAME}"
+      do: *database
   - name: volundr-migrations
     runs: {listener: []}
     jobs: {migrate: DATABASE_URL}
@@ -363,6 +366,28 @@ stores:
     endpoints: ["postgres.volundr.svc:5432"]
     password: {secret: volundr-db, key: password}
     promise: database.external
+
+# A request for a session is a row of the database, which any replica of the API sees to: the API is stateless.
+pipelines:
+  - name: sessions
+    workload: volundr
+    workers: [volundr]
+    submitUrl: http://volundr.volundr.svc:8000/api/v1/jobs
+    statusUrl: http://volundr.volundr.svc:8000/api/v1/jobs/{id}
+    token: user
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    overlays: [production, alternatives]
+  - name: sessions
+    workload: volundr
+    workers: [volundr]
+    submitUrl: http://volundr.volundr.svc:8080/api/v1/jobs
+    statusUrl: http://volundr.volundr.svc:8080/api/v1/jobs/{id}
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    overlays: [required, development]
 
 # Of users, the manifests have Ada alone.
 volumes:

@@ -100,8 +100,14 @@ pub struct NatsConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PipelineConfig {
-    /// The gateway's URL; else GATEWAY_URL.
-    pub gateway: Option<String>,
+    /// `POST` here hands in a job.
+    pub submit_url: String,
+    /// `GET` here, with `{id}` replaced, tells the state of a job.
+    pub status_url: String,
+    /// The header that carries `API_KEY`.
+    pub key_header: String,
+    /// States from which a job does not move on, in whatever case they are written.
+    pub final_states: Vec<String>,
     pub topic: String,
     pub workers: u32,
 }
@@ -148,7 +154,14 @@ impl Default for NatsConfig {
 
 impl Default for PipelineConfig {
     fn default() -> Self {
-        Self { gateway: None, topic: "job.default".into(), workers: 2 }
+        Self {
+            submit_url: String::new(),
+            status_url: String::new(),
+            key_header: "x-api-key".into(),
+            final_states: vec!["succeeded".into()],
+            topic: "job.default".into(),
+            workers: 2,
+        }
     }
 }
 

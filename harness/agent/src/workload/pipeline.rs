@@ -7,16 +7,16 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use futures::{StreamExt, stream};
 use gauntlet_core::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
-use reqwest::{Client, StatusCode};
+use reqwest::{Client, RequestBuilder, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::config::Config;
+use super::config::{Config, PipelineConfig};
 use super::recorder::{Completion, Recorder};
 use super::runner::Workers;
-use crate::settings::{env, required};
+use crate::settings::env;
 use crate::{http_client, lifecycle};
 
 /// Jobs looked up at a time.
@@ -24,10 +24,10 @@ const AT_ONCE: usize = 16;
 
 pub struct PipelineWorkload {
     http: Client,
-    gateway: String,
-    api_key: String,
-    topic: String,
-    workers: u32,
+    pipeline: PipelineConfig,
+    /// Where the gateway says whether it serves.
+    health: Url,
+    api_key: Option<String>,
     pause: Duration,
     verify_timeout: Duration,
 }
@@ -46,22 +46,16 @@ struct JobView {
     /// Of systems that tell of them.
     #[serde(default)]
     runs: Vec<JobRun>,
-}
-
-/// States from which a job does not move on.
-const FINAL_STATES: [&str; 3] = ["SUCCEEDED", "DENIED", "FAILED"];
-
-impl JobView {
-    fn has_ended(&self) -> bool {
-        FINAL_STATES.contains(&self.state.as_str())
-    }
+    /// Whether its state is a final one.
+    #[serde(skip)]
+    has_ended: bool,
 }
 
 impl PipelineWorkload {
-    /// Takes `API_KEY`, where jobs need one, and `GATEWAY_URL` unless configured, from the environment.
+    /// Takes `API_KEY` from the environment, where jobs need one.
     ///
     /// # Errors
-    /// No gateway.
+    /// There is no URL for handing in jobs.
     pub fn new(config: &Config) -> Result<Self> {
         let http = http_client::client(|builder| {
             builder
@@ -70,16 +64,13 @@ impl PipelineWorkload {
                 .pool_idle_timeout(Duration::from_secs(1))
                 .no_proxy()
         })?;
-        let gateway = match &config.pipeline.gateway {
-            Some(gateway) => gateway.clone(),
-            None => required("GATEWAY_URL")?,
-        };
+        let pipeline = config.pipeline.clone();
+        let health = Url::parse(&pipeline.submit_url).and_then(|url| url.join("/health"));
         Ok(Self {
             http,
-            gateway: gateway.trim_end_matches('/').to_owned(),
-            api_key: env("API_KEY").unwrap_or_default(),
-            topic: config.pipeline.topic.clone(),
-            workers: config.pipeline.workers,
+            health: health.with_context(|| format!("jobs cannot be handed in at {:?}", pipeline.submit_url))?,
+            pipeline,
+            api_key: env("API_KEY"),
             pause: config.pause(),
             verify_timeout: config.verify_timeout(),
         })
@@ -96,13 +87,14 @@ impl PipelineWorkload {
         timeout: Duration,
     ) -> Result<Workers> {
         lifecycle::reach("the gateway", timeout, &running, || async {
-            let answer = self.http.get(format!("{}/health", self.gateway)).send().await.context("no answer")?;
-            ensure!(answer.status().is_success(), "it answers {}", answer.status());
+            let answer = self.http.get(self.health.clone()).send().await.context("no answer")?;
+            // One that has no such path answers, too.
+            ensure!(!answer.status().is_server_error(), "it answers {}", answer.status());
             Ok(())
         })
         .await?;
         let mut workers = Workers::new();
-        for process in 0..self.workers {
+        for process in 0..self.pipeline.workers {
             workers.spawn(self.clone().work(recorder.clone(), process, running.clone()));
         }
         Ok(workers)
@@ -122,13 +114,18 @@ impl PipelineWorkload {
         Ok(())
     }
 
+    fn with_key(&self, request: RequestBuilder) -> RequestBuilder {
+        match &self.api_key {
+            Some(key) => request.header(&self.pipeline.key_header, key),
+            None => request,
+        }
+    }
+
     async fn submit(&self, name: &str) -> Completion {
         let request = self
-            .http
-            .post(format!("{}/api/v1/jobs", self.gateway))
-            .header("x-api-key", &self.api_key)
+            .with_key(self.http.post(&self.pipeline.submit_url))
             .header("idempotency-key", name)
-            .json(&json!({"topic": self.topic, "payload": {"name": name}}));
+            .json(&json!({"topic": self.pipeline.topic, "payload": {"name": name}}));
         let answer = match request.send().await {
             Ok(answer) => answer,
             Err(error) if error.is_connect() => return Completion::failed(chain(&error)),
@@ -136,7 +133,7 @@ impl PipelineWorkload {
             Err(error) => return Completion::cut(chain(&error)),
         };
         let status = answer.status();
-        if status == StatusCode::ACCEPTED {
+        if status.is_success() {
             return match answer.json::<Accepted>().await {
                 Ok(accepted) => Completion::ok(Reply::JobSubmit { job: accepted.id }),
                 Err(error) => Completion::unknown(format!("accepted, but the answer broke off: {error}")),
@@ -206,10 +203,14 @@ impl PipelineWorkload {
     }
 
     async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
-        let request = self.http.get(format!("{}/api/v1/jobs/{job}", self.gateway)).header("x-api-key", &self.api_key);
+        let request = self.with_key(self.http.get(self.pipeline.status_url.replace("{id}", job)));
         let answer = request.send().await.context("the gateway does not answer")?;
         match answer.status() {
-            StatusCode::OK => Ok(Some(answer.json().await.context("the gateway's answer is no job")?)),
+            StatusCode::OK => {
+                let view: JobView = answer.json().await.context("the gateway's answer is no job")?;
+                let has_ended = self.pipeline.final_states.iter().any(|state| state.eq_ignore_ascii_case(&view.state));
+                Ok(Some(JobView { has_ended, ..view }))
+            }
             StatusCode::NOT_FOUND => Ok(None),
             status => bail!("the gateway answers {status}: {}", answer.text().await.unwrap_or_default()),
         }
@@ -227,7 +228,7 @@ struct Look {
 
 impl Look {
     fn is_final(&self) -> bool {
-        matches!(&self.seen, Some(Some(view)) if view.has_ended())
+        matches!(&self.seen, Some(Some(view)) if view.has_ended)
     }
 }
 
@@ -251,7 +252,7 @@ fn observation(job: &str, view: Option<JobView>) -> Observation {
     match view {
         Some(view) => Observation::JobState {
             job: job.into(),
-            terminal: view.has_ended(),
+            terminal: view.has_ended,
             state: Some(view.state),
             ends: view.ends,
             runs: view.runs,

@@ -25,8 +25,11 @@ fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     let does_jobs = ["listener", "--does-jobs", "DATABASE_URL"];
     let _other = start("other", &does_jobs);
     let mut lost = start("lost", &does_jobs);
-    let gateway = [("GATEWAY_URL".to_owned(), format!("http://127.0.0.1:{port}"))];
-    let workload = AGENT.workload("pipeline", &gateway, json!({"pause_ms": 20, "verify_timeout_ms": 20_000}));
+    let workload = AGENT.workload(
+        "pipeline",
+        &[],
+        json!({"pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000}),
+    );
     workload.await_ok(100, Duration::from_secs(20));
     let from_us = now_us();
     lost.kill();
@@ -71,10 +74,10 @@ pub fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     let env = [("DATABASE_URL".to_owned(), format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port))];
     let both = ["listener", &port.to_string(), "--accepts-jobs", "DATABASE_URL", "--does-jobs", "DATABASE_URL"];
     let _program = Process::start("program", folder.path(), PROGRAM, &strings(&both), &env);
-    let gateway = [("GATEWAY_URL".to_owned(), format!("http://127.0.0.1:{port}"))];
     let do_jobs = |client: &str| {
-        let settings = json!({"client": client, "pause_ms": 20, "verify_timeout_ms": 20_000});
-        let workload = AGENT.workload("pipeline", &gateway, settings);
+        let settings =
+            json!({"client": client, "pipeline": pipeline(port), "pause_ms": 20, "verify_timeout_ms": 20_000});
+        let workload = AGENT.workload("pipeline", &[], settings);
         workload.await_ok(20, Duration::from_secs(20));
         assert_eq!(check(&workload.verified_history(), 20).conclude(), Conclusion::Clean);
     };
@@ -88,4 +91,10 @@ pub fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     assert_eq!(database.query("SELECT to_regclass('gauntlet_jobs')"), "");
 
     do_jobs("after");
+}
+
+/// Where a listener on that port accepts jobs.
+fn pipeline(port: u16) -> serde_json::Value {
+    let jobs = format!("http://127.0.0.1:{port}/api/v1/jobs");
+    json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})
 }

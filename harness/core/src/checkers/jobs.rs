@@ -1,10 +1,12 @@
 //! Accepted jobs against how they ended: every one, once.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
+use crate::finding::Finding;
 use crate::history::{Dump, History, Observation, Operation, Outcome, Reply};
 
 /// What became of the jobs.
@@ -31,6 +33,8 @@ struct End<'a> {
     state: Option<&'a str>,
     terminal: bool,
     ends: u32,
+    /// When the first of its runs came to its end.
+    ended_us: Option<u64>,
 }
 
 /// Judges every submitted job; at least `needed` must have been accepted.
@@ -55,14 +59,37 @@ pub fn check(history: &History, needed: u64) -> Report {
     report
 }
 
+/// Accepted jobs that have ended in another state than `done`, or later than `within` after their acceptance; `None` where there are
+/// none. The time is known of systems that tell of their runs. Jobs that have not ended are found by [`check`].
+pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
+    let accepted = Report::default().accept(history);
+    let limit_us = u64::try_from(within.as_micros()).unwrap_or(u64::MAX);
+    let (mut states, mut late) = (BTreeMap::<String, u64>::new(), 0);
+    for (job, end) in ends(history).iter().filter(|(_, end)| end.terminal) {
+        let (Some(acked_us), Some(state)) = (accepted.get(job), end.state) else { continue };
+        if !state.eq_ignore_ascii_case(done) {
+            *states.entry(state.to_owned()).or_default() += 1;
+        } else if end.ended_us.is_some_and(|ended_us| ended_us.saturating_sub(*acked_us) > limit_us) {
+            late += 1;
+        }
+    }
+    (late > 0 || !states.is_empty()).then_some(Finding::JobsNotDone {
+        of: accepted.len() as u64,
+        states,
+        late,
+        limit_us,
+    })
+}
+
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {
     let mut by_job: BTreeMap<&str, End<'_>> = BTreeMap::new();
     for seen in &history.observations {
-        if let Observation::JobState { job, state, terminal, ends, .. } = seen {
+        if let Observation::JobState { job, state, terminal, ends, runs } = seen {
             let end = by_job.entry(job).or_default();
             end.state = state.as_deref();
             end.terminal = *terminal;
             end.ends = end.ends.max(*ends);
+            end.ended_us = runs.iter().filter_map(|run| run.ended_us).min();
         }
     }
     by_job

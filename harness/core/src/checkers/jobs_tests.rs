@@ -66,3 +66,27 @@ fn too_few_accepted_jobs_are_insufficient() {
     let report = check(&history(vec![], vec![], Dump::Jobs), 1);
     assert!(matches!(report.conclude(), Conclusion::Insufficient(_)));
 }
+
+#[test]
+fn a_job_is_done_only_in_the_promised_state_and_time() {
+    use crate::history::JobRun;
+    let not_done_with = |states: &[(&str, u64)], late| {
+        let states = states.iter().map(|(state, count)| ((*state).to_owned(), *count)).collect();
+        Some(Finding::JobsNotDone { of: 1, states, late, limit_us: 30_000_000 })
+    };
+    for (state, terminal, took_s, expected) in [
+        ("SUCCEEDED", true, None, None),
+        ("SUCCEEDED", true, Some(29), None),
+        ("SUCCEEDED", true, Some(31), not_done_with(&[], 1)),
+        ("DENIED", true, None, not_done_with(&[("DENIED", 1)], 0)),
+        ("RUNNING", false, None, None),
+    ] {
+        let submitted = submit("n", "1", 0, Outcome::Ok);
+        let acked_us = submitted.completed.unwrap_or_default().wall_us;
+        let run = |s: u64| JobRun { began_us: acked_us, ended_us: Some(acked_us + s * 1_000_000), given_back_us: None };
+        let (state, runs) = (Some(state.to_owned()), took_s.map(run).into_iter().collect());
+        let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs };
+        let history = history(vec![submitted], vec![seen], Dump::Jobs);
+        assert_eq!(not_done(&history, "succeeded", Duration::from_secs(30)), expected, "{took_s:?}");
+    }
+}

@@ -42,8 +42,12 @@ pub struct Pipeline {
     pub key_header: Option<String>,
     #[serde(default)]
     pub key: Option<SecretKey>,
-    /// States from which a job does not move on, as `status_url` names them.
+    /// The entry of `tokens` for which clients send a valid token, in place of a key.
+    #[serde(default)]
+    pub token: Option<Ref>,
+    /// States from which a job does not move on, as `status_url` names them, in whatever case.
     pub final_states: Vec<String>,
+    /// The one in which every job ends when nothing is wrong.
     pub done_state: String,
     /// An accepted job is done this long after its acceptance, when nothing is wrong.
     pub done_within: HumanDuration,

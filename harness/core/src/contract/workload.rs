@@ -196,7 +196,7 @@ impl NearestProgram {
 }
 
 /// The part that a listener takes in the work of its system. The work is kept in the system's PostgreSQL, whose URL the container
-/// has in the variable of this name.
+/// has in the variable of this name. Where it has the parts in several, this is a URL with `{NAME}` for each.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum JobPart {
     /// It accepts jobs of clients.

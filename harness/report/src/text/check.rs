@@ -3,6 +3,7 @@
 
 use super::anomaly::{self, examples, of_all, shortfalls};
 use super::ingress::{self, ingress_mistake, ingress_mistakes};
+use super::jobs;
 use super::mistake::{by_object, limited_use, mistake, silent_routes};
 use super::not_observed::not_observed;
 use super::words::{count, group, is, list, milliseconds, number, plural, seconds, seconds_beside, was};
@@ -86,6 +87,7 @@ fn expected(check: &Check) -> String {
         names::INCOMPLETE_BACKUP_REPORTED => during("no incomplete backup reports success"),
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
         names::JOB_ENDS => format!("{of} ends"),
+        names::JOBS_DONE => "every accepted job is done in time while nothing is wrong".to_owned(),
         names::JOBS_END_ONCE => "every accepted job ends once".to_owned(),
         names::LOG_ARCHIVED => format!("the write-ahead log of {of} is archived"),
         names::MAJORITY_SERVED => during(&format!("clients of {of} are served")),
@@ -352,6 +354,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::NoBackup => "there is no complete backup to restore from".to_owned(),
         Finding::NotSaved { program, cause } => format!("`{program}` {}", backup::not_saved(cause)),
         Finding::Alert { state } => alert(state),
+        Finding::JobsNotDone { of, states, late, limit_us } => jobs::not_done(*of, states, *late, *limit_us),
         Finding::NotObserved { reason } => not_observed(reason),
         Finding::NamesNotCovered { certificates } => names_not_covered(certificates),
         Finding::NoLongerReady { pods } => format!("{} no longer ready", list(pods)),

@@ -19,6 +19,7 @@ pub mod anomaly;
 pub mod backup;
 pub mod check;
 pub mod ingress;
+mod jobs;
 pub mod matrix;
 pub mod metric;
 pub mod mistake;

@@ -43,6 +43,12 @@ impl Cordum {
         cordum
     }
 
+    /// What a client of jobs is told of the gateway.
+    fn pipeline(&self) -> serde_json::Value {
+        let jobs = format!("http://127.0.0.1:{}/api/v1/jobs", self.ports["gateway HTTP_ADDR"]);
+        json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})
+    }
+
     fn service(&mut self, service: &str, name: &str, ports: &[(&str, u16)]) -> Process {
         let mut env = self.env.clone();
         env.push(("HOSTNAME".into(), name.into()));
@@ -57,7 +63,7 @@ fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
     let mut redis = Cluster::start(3, 1, true);
     let mut nats = Nats::cluster(3);
     let mut cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pause_ms": 10}));
+    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
     workload.await_ok(50, Duration::from_secs(30));
 
     let primary = (0..6).find(|node| redis.is_primary(*node)).unwrap();
@@ -80,7 +86,7 @@ fn frozen_redis_primary_delays_jobs_and_loses_none() {
     require(&["redis-server", "redis-cli", "nats-server"]);
     let (redis, nats) = (Cluster::start(3, 1, true), Nats::single());
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pause_ms": 10}));
+    let workload = AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "pause_ms": 10}));
     workload.await_ok(50, Duration::from_secs(30));
     let primary = (0..6).find(|node| redis.is_primary(*node)).unwrap();
     redis.nodes[primary].process.freeze();
@@ -104,7 +110,8 @@ fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
     require(&["redis-server", "redis-cli", "nats-server"]);
     let (redis, nats) = (Single::start(), Nats::single());
     let cordum = Cordum::start([redis.env(), nats.env()].concat());
-    let workload = AGENT.workload("pipeline", &cordum.env, json!({"verify_timeout_ms": 8000}));
+    let workload =
+        AGENT.workload("pipeline", &cordum.env, json!({"pipeline": cordum.pipeline(), "verify_timeout_ms": 8000}));
     workload.await_ok(50, Duration::from_secs(30));
     let report = jobs::check(&workload.verified_history(), 50);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");

@@ -892,6 +892,26 @@
       "spec": {
         "containers": [
           {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
             "image": "nuvanta/kosmos-hermes:v2.0.0",
             "livenessProbe": {
               "httpGet": {

@@ -252,6 +252,12 @@ fn pipelines(findings: &mut Findings<'_>) {
         if !pipeline.status_url.contains("{id}") {
             findings.add(&pipeline.name, "statusUrl must contain {id}, where the id of the job goes");
         }
+        if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
+            findings.add(
+                &pipeline.name,
+                "clients send either a token or a key: take out `token`, or `key` and `keyHeader`",
+            );
+        }
         if !pipeline.final_states.contains(&pipeline.done_state) {
             let message = format!("doneState `{}` is not among finalStates", pipeline.done_state);
             findings.add(&pipeline.name, message);

@@ -256,7 +256,8 @@ fn stores(findings: &mut Findings<'_>) {
 fn secrets(findings: &mut Findings<'_>) {
     let c = findings.contract;
     let tokens = names(c.tokens.iter().map(|x| &x.name));
-    for reference in c.endpoints.iter().filter_map(|x| x.token.as_ref()) {
+    let of_pipelines = c.pipelines.iter().filter_map(|x| x.token.as_ref());
+    for reference in c.endpoints.iter().filter_map(|x| x.token.as_ref()).chain(of_pipelines) {
         findings.known("token", reference, &tokens);
     }
     let tls = names(c.prerequisites.certificates.iter().map(|x| &x.secret));

@@ -129,6 +129,13 @@ spec:
           image: nuvanta/kosmos-hermes:v2.0.0
           ports:
             - containerPort: 8000
+          env:
+            - name: POSTGRES_HOST
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: host}
+            - name: POSTGRES_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: password}
           livenessProbe:
             httpGet: {path: /health, port: 8000}
             initialDelaySeconds: 30

@@ -5,6 +5,7 @@ metadata:
   name: jobs-come-again-after-ten-minutes
   annotations:
     gauntlet.test/breaks: scheduler.locking
+    gauntlet.test/check: worker.loss/jobs-end-once
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,13 +1,13 @@
 apiVersion: v1
 kind: Pod
 metadata:
-  name: hermes-trial
+  name: chronos-trial
   namespace: kosmos-core
-  labels: {app: hermes-trial}
+  labels: {app: chronos-trial}
 spec:
   serviceAccountName: kosmos-agent
   containers:
-    - name: hermes-trial
-      image: nuvanta/kosmos-hermes:v2.0.0
+    - name: chronos-trial
+      image: nuvanta/kosmos-chronos:v2.0.0
       ports:
         - containerPort: 8000
