@@ -7,8 +7,9 @@
 //! ([`migrations`]).
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use axum::Router;
 use axum::extract::Request;
 use clap::Args;
@@ -39,13 +40,16 @@ pub struct ListenerArgs {
     /// Exit at once with code 0, as a job or an init container does that has done its work.
     #[arg(long)]
     ends: bool,
-    /// Accept jobs for the PostgreSQL whose URL is in this variable.
+    /// Answer with the text of this file.
+    #[arg(long, value_name = "FILE", conflicts_with = "accepts_jobs")]
+    answers_with: Option<PathBuf>,
+    /// Accept jobs for the PostgreSQL whose URL is in this variable, or of this URL with `{NAME}` for values of variables.
     #[arg(long, value_name = "VARIABLE")]
     accepts_jobs: Option<String>,
-    /// Do the jobs of the PostgreSQL whose URL is in this variable.
+    /// Do the jobs of a PostgreSQL that is named in the same way.
     #[arg(long, value_name = "VARIABLE")]
     does_jobs: Option<String>,
-    /// Migrate the PostgreSQL whose URL is in this variable, and exit.
+    /// Migrate a PostgreSQL that is named in the same way, and exit.
     #[arg(long, value_name = "VARIABLE", requires = "ends")]
     migrates: Option<String>,
 }
@@ -68,9 +72,13 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
     if let Some(variable) = &args.does_jobs {
         tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown));
     }
-    let router = match &args.accepts_jobs {
-        Some(variable) => router().merge(jobs::api(Jobs::of(variable)?)),
-        None => router(),
+    let router = match (&args.accepts_jobs, &args.answers_with) {
+        (Some(variable), _) => router().merge(jobs::api(Jobs::of(variable)?)),
+        (None, Some(file)) => {
+            let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+            Router::new().fallback(move || std::future::ready(text.clone()))
+        }
+        (None, None) => router(),
     };
     tracing::info!(ports = ?args.ports, "a stand-in that only answers");
     if args.ports.is_empty() {

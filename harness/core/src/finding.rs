@@ -518,6 +518,10 @@ pub enum NotObserved {
     HiddenContainers { errors: BTreeMap<String, String> },
     /// No series under which an alert fires follows from its expression, and the contract names none.
     UnknownCause,
+    /// Prometheus has no series of any metric in the expression of an alert, which is therefore off whatever happens.
+    NoSeries { alert: String },
+    /// Only stand-ins run that answer, and have no metrics of the programs in whose place they are.
+    MetricOfStandIn { metric: String },
     /// There is no claim to try it with.
     NoClaim,
     /// The cluster has one node, and it takes two.

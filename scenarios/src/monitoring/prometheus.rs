@@ -1,4 +1,5 @@
-//! A Prometheus of ours, where that of the cluster stands, and a second one that finds none of its targets.
+//! A Prometheus of ours, where that of the cluster stands, and a second one that finds none of its targets and tells an
+//! Alertmanager of it.
 
 use super::targets::{Target, configuration, gone};
 use crate::workload::guest::{Guest, Place};
@@ -11,6 +12,13 @@ use std::time::Duration;
 
 /// Embedded clusters run that of this machine.
 const IMAGE: &str = "quay.io/prometheus/prometheus:v2.55.1";
+
+const ALERTMANAGER_IMAGE: &str = "quay.io/prometheus/alertmanager:v0.27.0";
+
+const ALERTMANAGER_PORT: u16 = 9093;
+
+/// Where the state of objects is served.
+const STATE_PORT: u16 = 9092;
 
 const STARTS_WITHIN: Duration = Duration::from_secs(120);
 
@@ -41,32 +49,79 @@ impl Side {
     }
 }
 
+/// What they work with.
+pub struct Settings {
+    pub targets: Vec<Target>,
+    /// The content of a file of rules.
+    pub rules: Value,
+    /// Metrics of the state of objects, in the text format. Where there are none, nothing serves them.
+    pub state: String,
+    /// Whether the second one and its Alertmanager run.
+    pub loses_targets: bool,
+}
+
+impl Settings {
+    fn sides(&self) -> Vec<Side> {
+        [Side::Live].into_iter().chain(self.loses_targets.then_some(Side::Gone)).collect()
+    }
+
+    fn files(&self) -> Value {
+        let state = Target {
+            monitor: "kube-state-metrics".to_owned(),
+            address: format!("127.0.0.1:{STATE_PORT}"),
+            path: "/metrics".to_owned(),
+            scheme: "http".to_owned(),
+            labels: [("job".to_owned(), "kube-state-metrics".to_owned())].into(),
+        };
+        let live: Vec<Target> = self.targets.iter().cloned().chain((!self.state.is_empty()).then_some(state)).collect();
+        let mut gone = configuration(&gone(&self.targets), "/settings/rules.json");
+        let alertmanager = json!({"static_configs": [{"targets": [format!("127.0.0.1:{ALERTMANAGER_PORT}")]}]});
+        gone["alerting"] = json!({"alertmanagers": [alertmanager]});
+        json!({
+            "live.json": configuration(&live, "/settings/rules.json").to_string(),
+            "gone.json": gone.to_string(),
+            "rules.json": self.rules.to_string(),
+            "state.txt": self.state,
+            "alertmanager.json": json!({"route": {"receiver": "nobody"}, "receivers": [{"name": "nobody"}]}).to_string(),
+        })
+    }
+
+    fn containers(&self, agent_image: &str) -> Vec<Value> {
+        let mut state = agent_pod::container("state", agent_image);
+        state["args"] = json!(["listener", STATE_PORT.to_string(), "--answers-with=/settings/state.txt"]);
+        let mut alertmanager = agent_pod::container("alertmanager", ALERTMANAGER_IMAGE);
+        alertmanager["args"] = json!([
+            "--config.file=/settings/alertmanager.json",
+            "--storage.path=/tmp/alerts",
+            format!("--web.listen-address=127.0.0.1:{ALERTMANAGER_PORT}"),
+            // It has no peers.
+            "--cluster.listen-address=",
+        ]);
+        let others = [(!self.state.is_empty()).then_some(state), self.loses_targets.then_some(alertmanager)];
+        self.sides().into_iter().map(container).chain(others.into_iter().flatten()).collect()
+    }
+}
+
 pub struct Prometheus<'a> {
     ctx: &'a ScenarioContext,
     guest: Guest<'a>,
 }
 
 impl<'a> Prometheus<'a> {
-    /// Starts both in that place.
+    /// Starts them in that place.
     ///
     /// # Errors
     /// What Prometheus says where it does not take the rules, within the outer error: it could not be tried.
     pub async fn start(
         ctx: &'a ScenarioContext,
         place: Place,
-        targets: &[Target],
-        rules: &str,
+        settings: &Settings,
     ) -> Result<Result<Self, String>, Error> {
-        let settings = json!({
-            "live.json": configuration(targets, "/settings/rules.json"),
-            "gone.json": configuration(&gone(targets), "/settings/rules.json"),
-            "rules.json": rules,
-        });
         // Nothing listens there: no Service of the deployment sends anything to a pod that is never ready.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
-        let containers = [Side::Live, Side::Gone].map(container).to_vec();
-        let prometheus = Self { ctx, guest: Guest::start(ctx, place, settings, containers, never).await? };
-        match prometheus.started().await {
+        let containers = settings.containers(ctx.cluster().agent_image());
+        let prometheus = Self { ctx, guest: Guest::start(ctx, place, settings.files(), containers, never).await? };
+        match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
             Err(error) => match prometheus.complaint().await {
                 Some(complaint) => {
@@ -78,7 +133,7 @@ impl<'a> Prometheus<'a> {
         }
     }
 
-    async fn started(&self) -> Result<(), Error> {
+    async fn started(&self, sides: &[Side]) -> Result<(), Error> {
         let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
         let all_run = |pod: &Pod| {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
@@ -88,11 +143,13 @@ impl<'a> Prometheus<'a> {
             return Err(Error::harness("Prometheus does not start"));
         }
         let answers = async || {
-            self.get(Side::Live, "status/runtimeinfo").await?;
-            self.get(Side::Gone, "status/runtimeinfo").await
+            for side in sides {
+                self.get(*side, "status/runtimeinfo").await?;
+            }
+            Ok::<(), String>(())
         };
         let answered = self.ctx.poll_until("Prometheus to answer", ANSWERS_WITHIN, answers).await;
-        answered.map(drop).map_err(|late| Error::harness(late.to_string()))
+        answered.map_err(|late| Error::harness(late.to_string()))
     }
 
     /// The first thing that it said of its rules.
@@ -107,11 +164,20 @@ impl<'a> Prometheus<'a> {
     /// # Errors
     /// It did not answer.
     pub async fn get(&self, side: Side, path: &str) -> Result<Value, String> {
-        let url = format!("http://prometheus/api/v1/{path}");
-        let answer: Value = self.guest.ask((&url, side.port()), &["--body"], Duration::ZERO).await?;
-        let body = answer["body"].as_str().unwrap_or_default();
-        let mut body: Value = serde_json::from_str(body).map_err(|error| error.to_string())?;
-        Ok(body["data"].take())
+        Ok(self.ask(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
+    }
+
+    /// The alerts that the Alertmanager has got, as its API lists them.
+    ///
+    /// # Errors
+    /// It did not answer.
+    pub async fn delivered(&self) -> Result<Value, String> {
+        self.ask("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
+    }
+
+    async fn ask(&self, url: &str, port: u16) -> Result<Value, String> {
+        let answer: Value = self.guest.ask((url, port), &["--body"], Duration::ZERO).await?;
+        serde_json::from_str(answer["body"].as_str().unwrap_or_default()).map_err(|error| error.to_string())
     }
 
     /// Takes away what is ours.

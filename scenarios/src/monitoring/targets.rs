@@ -1,6 +1,7 @@
 //! From ServiceMonitors, PodMonitors and PrometheusRules to the configuration of a Prometheus, as the Prometheus Operator makes it.
-//! Pure.
+//! And from annotations of pods, as the usual configuration without an operator does. Pure.
 
+use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, list};
 use k8s_openapi::api::core::v1::Pod;
@@ -16,7 +17,7 @@ const INTERVAL: &str = "5s";
 /// An address that Prometheus asks, with the labels that its metrics get.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Target {
-    /// `ServiceMonitor` or `PodMonitor`, by name.
+    /// The name of the `ServiceMonitor` or `PodMonitor` that leads there, or else that of the target in the contract.
     pub monitor: String,
     pub address: String,
     pub path: String,
@@ -131,8 +132,38 @@ fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     endpoints.filter_map(of_endpoint).collect()
 }
 
+/// What is asked of a pod of a promised target that has no monitor.
+pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
+    let Some(address) = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) else { return vec![] };
+    let annotation = |name: &str| pod.annotations().get(&format!("prometheus.io/{name}")).map(String::as_str);
+    let (ports, path, scheme) = match promised.found_by {
+        Discovery::Workload => (vec![promised.port.value.to_string()], promised.path.as_str(), "http"),
+        Discovery::Annotations if annotation("scrape") == Some("true") => {
+            let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+            let declared = containers.flat_map(|container| container.ports.iter().flatten());
+            let declared = declared.map(|port| port.container_port.to_string());
+            // Only a number takes the place of the ports that the pod declares.
+            let named = annotation("port").filter(|port| port.parse::<u16>().is_ok());
+            let ports = named.map_or_else(|| declared.collect(), |port| vec![port.to_owned()]);
+            let scheme = annotation("scheme").filter(|scheme| *scheme == "https");
+            (ports, annotation("path").unwrap_or("/metrics"), scheme.unwrap_or("http"))
+        }
+        Discovery::Annotations | Discovery::Monitor => return vec![],
+    };
+    let labels =
+        [("job", promised.name.clone()), ("namespace", pod.namespace().unwrap_or_default()), ("pod", pod.name_any())];
+    let target = |port: &String| Target {
+        monitor: promised.name.clone(),
+        address: format!("{address}:{port}"),
+        path: path.to_owned(),
+        scheme: scheme.to_owned(),
+        labels: labels.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),
+    };
+    ports.iter().map(target).collect()
+}
+
 /// The configuration of a Prometheus that asks these targets and reads the rules of that file. JSON is YAML.
-pub fn configuration(targets: &[Target], rules: &str) -> String {
+pub fn configuration(targets: &[Target], rules: &str) -> Value {
     let scrapes = targets.iter().enumerate().map(|(number, target)| {
         json!({
             "job_name": format!("{}/{number}", target.monitor),
@@ -143,7 +174,7 @@ pub fn configuration(targets: &[Target], rules: &str) -> String {
         })
     });
     let global = json!({"scrape_interval": INTERVAL, "scrape_timeout": INTERVAL, "evaluation_interval": INTERVAL});
-    json!({"global": global, "rule_files": [rules], "scrape_configs": scrapes.collect::<Vec<Value>>()}).to_string()
+    json!({"global": global, "rule_files": [rules], "scrape_configs": scrapes.collect::<Vec<Value>>()})
 }
 
 /// The same targets, with nobody there.
@@ -171,11 +202,14 @@ pub fn rules(objects: &[Value]) -> Value {
     json!({"groups": groups.collect::<Vec<Value>>()})
 }
 
-/// The same rules, evaluated as often as our Prometheus asks its targets: how long they wait is judged by replaying them.
-pub fn evaluated_often(rules: &Value) -> Value {
+/// The same rules, evaluated as often as our Prometheus asks its targets, and firing at once: how long they wait is judged by
+/// replaying them.
+pub fn without_waiting(rules: &Value) -> Value {
     let mut rules = rules.clone();
     for group in rules["groups"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
         group.remove("interval");
+        let rules = group.get_mut("rules").and_then(Value::as_array_mut).into_iter().flatten();
+        rules.filter_map(Value::as_object_mut).for_each(|rule| drop(rule.remove("for")));
     }
     rules
 }
@@ -215,13 +249,12 @@ mod tests {
     }
 
     #[test]
-    fn only_replayed_rules_keep_their_interval() {
-        let group = json!({"name": "shop", "interval": "1h", "rules": [{"alert": "ShopDown", "expr": "up == 0"}]});
+    fn only_replayed_rules_wait() {
+        let group = json!({"name": "shop", "interval": "1h", "rules": [{"alert": "ShopDown", "for": "5m"}]});
         let rule = json!({"kind": "PrometheusRule", "metadata": {"name": "r"}, "spec": {"groups": [group]}});
         let rules = rules(&[rule]);
         assert_eq!(rules["groups"][0]["interval"], "1h");
-        let often = evaluated_often(&rules);
-        assert!(often["groups"][0]["interval"].is_null() && often["groups"][0]["rules"] == rules["groups"][0]["rules"]);
+        assert_eq!(without_waiting(&rules), json!({"groups": [{"name": "r/shop", "rules": [{"alert": "ShopDown"}]}]}));
     }
 
     #[test]
@@ -236,5 +269,31 @@ mod tests {
         };
         let gone = gone(&[target.clone(), target.clone()]);
         assert!(gone[0].address != gone[1].address && gone.iter().all(|it| it.labels == target.labels), "{gone:?}");
+    }
+
+    #[test]
+    fn pods_without_a_monitor_are_asked_as_they_or_the_contract_say() {
+        let scrape =
+            |name: &str, value: &str| json!({"prometheus.io/scrape": "true", format!("prometheus.io/{name}"): value});
+        for (found_by, annotations, expected) in [
+            ("annotations", scrape("port", "90"), &["http://a:90/metrics"][..]),
+            ("annotations", scrape("port", "web"), &["http://a:80/metrics", "http://a:81/metrics"]),
+            ("annotations", scrape("path", "/m"), &["http://a:80/m", "http://a:81/m"]),
+            ("annotations", scrape("scheme", "https"), &["https://a:80/metrics", "https://a:81/metrics"]),
+            ("annotations", scrape("scrape", "True"), &[]),
+            ("annotations", json!({}), &[]),
+            ("workload", scrape("port", "90"), &["http://a:70/stats"]),
+            ("monitor", scrape("port", "90"), &[]),
+        ] {
+            let promised =
+                format!("{{name: web, foundBy: {found_by}, workload: web, portName: m, port: 70, path: /stats}}");
+            let promised: policy::Target = gauntlet_core::yaml::parse("system.yaml", &promised).unwrap();
+            let containers = json!([{"name": "web", "ports": [{"containerPort": 80}, {"containerPort": 81}]}]);
+            let pod = json!({"metadata": {"annotations": annotations}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+            let found = without_monitor(&promised, &from_value(pod).unwrap());
+            let urls: Vec<String> =
+                found.iter().map(|it| format!("{}://{}{}", it.scheme, it.address, it.path)).collect();
+            assert_eq!(urls, expected, "{found_by} {annotations}");
+        }
     }
 }

@@ -688,6 +688,8 @@ monitoring:
   from: prometheus
   targets:
     - {name: gorax-api, workload: prod-gorax-api, portName: http, port: 8080, path: /metrics}
+    # The guide has no monitor for them (finding 14).
+    - {name: gorax-worker, foundBy: workload, workload: prod-gorax-worker, portName: metrics, port: 8081, path: /metrics}
   promise: metrics
   overlays: [production]
 

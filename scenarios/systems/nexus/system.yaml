@@ -46,7 +46,7 @@ promises:
   - id: troubleshooting.probes
     says: Pods fail their readiness and are restarted where /health is not available
     reference: nexus.md, Troubleshooting Guide
-  # Nothing judges this: only the real program reads tokens.
+  # Only the real program reads tokens. Whether it gets its secret, the manifests say.
   - id: troubleshooting.authentication
     says: Authentication fails where the JWT secret is not present or the Authorization header is missing
     reference: nexus.md, Troubleshooting Guide
@@ -154,6 +154,12 @@ ingresses:
       - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
     promise: ingress
 
+monitoring:
+  from: monitoring
+  targets:
+    - {name: nexus-runtime, foundBy: annotations, workload: nexus-runtime, portName: http, port: 3000, path: /metrics}
+  promise: metrics
+
 objects:
   # What may be done with the API's token.
   - {kind: RoleBinding, namespace: nexus-runtime, absent: true, promise: security}
@@ -183,6 +189,12 @@ objects:
     namespace: nexus-runtime
     has: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {name: nexus-runtime-secrets}}}]}]}}}}
     promise: settings
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {key: JWT_SECRET}}}]}]}}}}
+    lacks: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {optional: true}}}]}]}}}}
+    promise: troubleshooting.authentication
   # An empty list stands for any list.
   - kind: Deployment
     name: nexus-runtime
@@ -253,14 +265,6 @@ objects:
     namespace: nexus-runtime
     has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /health, port: http}}}]}}}}
     promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has:
-      spec:
-        template:
-          metadata: {annotations: {prometheus.io/scrape: "true", prometheus.io/port: "3000", prometheus.io/path: /metrics}}
-    promise: metrics
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime

@@ -58,6 +58,9 @@ const INGRESS: [Program; 1] = [Program::new("nginx", "nginx")];
 /// What follows monitors where the cluster has none that does.
 const MONITORING: [Program; 1] = [Program::new("prometheus", "prometheus")];
 
+/// What Prometheus sends alerts to.
+const ALERTING: [Program; 1] = [Program::new("prometheus-alertmanager", "prometheus-alertmanager")];
+
 /// What tells Prometheus of a Redis.
 const REDIS_EXPORTER: [Program; 1] = [Program::new("prometheus-redis-exporter", "prometheus-redis-exporter")];
 
@@ -73,14 +76,22 @@ pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
     let has_ingress = objects.iter().any(|object| object["kind"] == "Ingress");
     let ingress = INGRESS.into_iter().filter(|_| has_ingress);
     let monitoring = MONITORING.into_iter().filter(|_| contract.monitoring.is_some());
+    let alerting =
+        ALERTING.into_iter().filter(|_| contract.monitoring.as_ref().is_some_and(|it| !it.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     // Where no objects are known yet, a Redis Cluster that is monitored is likely to have one.
     let has_cluster = contract.stores.iter().any(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
     let exporter =
         REDIS_EXPORTER.into_iter().filter(|_| objects.is_empty() && has_cluster && contract.monitoring.is_some());
-    let of_cluster =
-        CLUSTER.into_iter().chain(of_users).chain(ingress).chain(monitoring).chain(nearest).chain(exporter);
+    let of_cluster = CLUSTER
+        .into_iter()
+        .chain(of_users)
+        .chain(ingress)
+        .chain(monitoring)
+        .chain(alerting)
+        .chain(nearest)
+        .chain(exporter);
     let mut programs: Vec<Program> = of_cluster.chain(stores).chain(of_images(objects)).collect();
     programs.sort();
     programs.dedup();
@@ -253,7 +264,16 @@ mod tests {
         let names: Vec<&str> = needed(&contract, &[]).iter().map(|program| program.name).collect();
         assert_eq!(
             names,
-            ["nats-server", "nft", "prometheus", "prometheus-redis-exporter", "redis-cli", "redis-server", "runc"]
+            [
+                "nats-server",
+                "nft",
+                "prometheus",
+                "prometheus-alertmanager",
+                "prometheus-redis-exporter",
+                "redis-cli",
+                "redis-server",
+                "runc"
+            ]
         );
     }
 

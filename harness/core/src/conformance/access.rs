@@ -2,7 +2,7 @@
 
 use super::{Comparison, Context};
 use crate::check::CheckResult;
-use crate::contract::policy::{Alert, Ingress, Route, Target};
+use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use crate::duration::HumanDuration;
 use crate::manifests::{Manifest, list};
 use crate::pattern;
@@ -16,7 +16,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
         let targets =
-            targets.filter_map(move |it| context.result("scraped", &it.name, promise, of_target(context, it)));
+            targets.filter_map(move |it| context.result("scraped", &it.name, promise, of_target(context, it)?));
         let alerts = monitoring.alerts.iter();
         targets.chain(alerts.filter_map(move |it| context.result("alert", &it.name, promise, of_alert(context, it))))
     });
@@ -70,8 +70,33 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
     is_in_front && target.and_then(|target| workload.port(target)) == Some(route.port.value)
 }
 
+/// What leads Prometheus to a target; `None` where nothing in the manifests has to.
+fn of_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
+    match promised.found_by {
+        Discovery::Monitor => Some(of_monitor(context, promised)),
+        Discovery::Annotations => Some(of_annotations(context, promised)),
+        Discovery::Workload => None,
+    }
+}
+
+/// Whether the pods of the workload ask to be scraped as promised.
+fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
+    let workload = context.manifests.workloads.iter().find(|workload| workload.name == promised.workload.value);
+    let Some(workload) = workload else { return Comparison::missing("workload") };
+    let mut comparison = Comparison::default();
+    let port = promised.port.value.to_string();
+    for (name, expected, default) in [
+        ("prometheus.io/scrape", "true", None),
+        ("prometheus.io/port", port.as_str(), None),
+        ("prometheus.io/path", promised.path.as_str(), Some("/metrics")),
+    ] {
+        comparison.equal(name, expected, workload.annotation(name).or(default));
+    }
+    comparison
+}
+
 /// Whether a ServiceMonitor finds the workload's Service and asks it as promised.
-fn of_target(context: &Context<'_>, promised: &Target) -> Comparison {
+fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     let mut monitors = context.manifests.of_kind("ServiceMonitor");
     let Some(monitor) = monitors.find(|monitor| monitor.name() == promised.name) else {
         return Comparison::missing("ServiceMonitor");

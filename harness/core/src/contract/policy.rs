@@ -152,13 +152,29 @@ pub struct Monitoring {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
+    /// That of its ServiceMonitor, where it has one.
     pub name: String,
+    #[serde(default)]
+    pub found_by: Discovery,
     pub workload: Ref,
     pub port_name: String,
     pub port: Located<u16>,
     pub path: String,
     #[serde(default)]
     pub interval: Option<HumanDuration>,
+}
+
+/// How Prometheus finds the pods of a target.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Discovery {
+    /// By a ServiceMonitor.
+    #[default]
+    Monitor,
+    /// By `prometheus.io/scrape`, `prometheus.io/port`, `prometheus.io/path` and `prometheus.io/scheme` of the pods.
+    Annotations,
+    /// Nothing in the manifests leads there: the pods are asked at the promised port and path.
+    Workload,
 }
 
 /// A promised alert.

@@ -73,6 +73,11 @@ impl<'a> Workload<'a> {
         &self.template()["spec"]
     }
 
+    /// An annotation of its pods.
+    pub fn annotation(&self, name: &str) -> Option<&'a str> {
+        self.template()["metadata"]["annotations"][name].as_str()
+    }
+
     /// Labels of its pods. Those of a Job have one that names it, whatever the template says.
     pub fn labels(&self) -> BTreeMap<&'a str, &'a str> {
         let labels = self.template()["metadata"]["labels"].as_object();

@@ -49,7 +49,7 @@ fn expected(check: &Check) -> String {
     let after = |text: &str| format!("{text}{}", after.as_ref().map_or(String::new(), |when| format!(" {when}")));
     match check.id.name() {
         names::ACKNOWLEDGED_WRITES => format!("acknowledged writes to {of} are not lost"),
-        names::ALERT_FIRES => format!("the alert {of} comes on when its targets are gone"),
+        names::ALERT_FIRES => format!("the alert {of} reaches an Alertmanager when its targets are gone"),
         names::ALERT_SILENT => format!("the alert {of} is off while nothing is wrong"),
         names::ALERT_WAITS => format!("the alert {of} fires once its cause has lasted as long as promised"),
         names::ALWAYS_A_POD => during(&format!("{of} always has a pod that is ready")),

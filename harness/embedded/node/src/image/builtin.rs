@@ -46,6 +46,11 @@ pub fn recipes() -> Vec<ImageRecipe> {
     let nginx =
         ImageRecipe { requires: vec!["nginx".into()], ..image(&["registry.k8s.io/ingress-nginx/controller:*"]) };
     let prometheus = ImageRecipe { requires: vec!["prometheus".into()], ..image(&["quay.io/prometheus/prometheus:*"]) };
+    let alertmanager = ImageRecipe {
+        entrypoint: vec!["prometheus-alertmanager".into()],
+        requires: vec!["prometheus-alertmanager".into()],
+        ..image(&["quay.io/prometheus/alertmanager:*"])
+    };
     let traefik = ImageRecipe { requires: vec!["traefik".into()], ..image(&["ghcr.io/traefik/traefik:*"]) };
     let watching = ImageRecipe {
         entrypoint: script(include_str!("entrypoints/prometheus.sh"), "/bin/prometheus"),
@@ -70,7 +75,11 @@ pub fn recipes() -> Vec<ImageRecipe> {
         ..image(&["oliver006/redis_exporter:*"])
     };
     let shell = ImageRecipe { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
-    vec![pause, redis, nats, postgres, nginx, prometheus, watching, traefik, envoy, exporter, shell, busybox::recipe()]
+    let monitoring = [prometheus, watching, alertmanager, exporter];
+    [pause, redis, nats, postgres, nginx, traefik, envoy, shell, busybox::recipe()]
+        .into_iter()
+        .chain(monitoring)
+        .collect()
 }
 
 pub(super) fn image(names: &[&str]) -> ImageRecipe {

@@ -1,0 +1,134 @@
+//! The state of objects as metrics, under the names that kube-state-metrics gives them: alerts about pods and workloads have no other
+//! series. These are the metrics that alerts mostly use, at one moment. Pure.
+//!
+//! Names and labels: github.com/kubernetes/kube-state-metrics, `docs/metrics`.
+
+use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::view::Snapshot;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::collections::{BTreeMap, BTreeSet};
+
+const PHASES: [&str; 5] = ["Pending", "Running", "Succeeded", "Failed", "Unknown"];
+
+/// Lines of the text format by their metric, since those of one metric have to stand together.
+#[derive(Default)]
+struct Series(BTreeMap<&'static str, String>);
+
+impl Series {
+    /// `of` is an object with the label for its name. Names of objects have no characters that would need escaping.
+    fn add(&mut self, metric: &'static str, of: (&str, &impl ResourceExt), more: &[(&str, &str)], value: i32) {
+        let (name, namespace) = (of.1.name_any(), of.1.namespace());
+        let place = namespace.as_deref().map(|namespace| ("namespace", namespace));
+        let labels = place.into_iter().chain([(of.0, name.as_str())]).chain(more.iter().copied());
+        let labels: Vec<String> = labels.map(|(label, value)| format!("{label}=\"{value}\"")).collect();
+        self.0.entry(metric).or_default().push_str(&format!("{metric}{{{}}} {value}\n", labels.join(",")));
+    }
+
+    fn pod(&mut self, pod: &Pod) {
+        let (of, status) = (("pod", pod), pod.status.clone().unwrap_or_default());
+        for phase in PHASES {
+            self.add("kube_pod_status_phase", of, &[("phase", phase)], (status.phase.as_deref() == Some(phase)).into());
+        }
+        for (condition, holds) in [("true", is_ready(pod)), ("false", !is_ready(pod)), ("unknown", false)] {
+            self.add("kube_pod_status_ready", of, &[("condition", condition)], holds.into());
+        }
+        for container in status.container_statuses.iter().flatten() {
+            let labels = [("container", container.name.as_str())];
+            self.add("kube_pod_container_status_restarts_total", of, &labels, container.restart_count);
+            self.add("kube_pod_container_status_ready", of, &labels, container.ready.into());
+        }
+    }
+
+    fn workloads(&mut self, snapshot: &Snapshot, namespaces: &BTreeSet<&str>) {
+        for deployment in snapshot.deployments.iter().filter(|it| is_in(&***it, namespaces)) {
+            let (of, status) = (("deployment", &**deployment), deployment.status.clone().unwrap_or_default());
+            for (metric, count) in [
+                ("kube_deployment_spec_replicas", deployment.spec.as_ref().and_then(|spec| spec.replicas)),
+                ("kube_deployment_status_replicas", status.replicas),
+                ("kube_deployment_status_replicas_ready", status.ready_replicas),
+                ("kube_deployment_status_replicas_available", status.available_replicas),
+                ("kube_deployment_status_replicas_unavailable", status.unavailable_replicas),
+                ("kube_deployment_status_replicas_updated", status.updated_replicas),
+            ] {
+                self.add(metric, of, &[], count.unwrap_or(0));
+            }
+        }
+        for set in snapshot.stateful_sets.iter().filter(|it| is_in(&***it, namespaces)) {
+            let (of, status) = (("statefulset", &**set), set.status.clone().unwrap_or_default());
+            self.add(
+                "kube_statefulset_replicas",
+                of,
+                &[],
+                set.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(0),
+            );
+            self.add("kube_statefulset_status_replicas", of, &[], status.replicas);
+            self.add("kube_statefulset_status_replicas_ready", of, &[], status.ready_replicas.unwrap_or(0));
+        }
+    }
+}
+
+fn is_in(object: &impl ResourceExt, namespaces: &BTreeSet<&str>) -> bool {
+    object.namespace().is_some_and(|namespace| namespaces.contains(namespace.as_str()))
+}
+
+/// Those of the `wanted` metrics that are known here, of objects in these namespaces and in the text format of Prometheus. Pods that
+/// are neither ready nor done are left out: in the steady state they are what earlier faults have left, or jobs that begin.
+pub fn metrics(snapshot: &Snapshot, namespaces: &BTreeSet<&str>, wanted: &BTreeSet<&str>) -> String {
+    let mut series = Series::default();
+    let is_done = |pod: &Pod| pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Succeeded"));
+    for pod in snapshot.pods.iter().filter(|pod| is_in(&***pod, namespaces) && (is_ready(pod) || is_done(pod))) {
+        series.pod(pod);
+    }
+    series.workloads(snapshot, namespaces);
+    series.0.into_iter().filter(|(metric, _)| wanted.contains(metric)).map(|(_, lines)| lines).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{from_value, json};
+    use std::sync::Arc;
+
+    fn snapshot() -> Snapshot {
+        let pod = |namespace: &str, name: &str, phase: &str, ready: &str| {
+            let containers = json!([{"name": "web", "image": "i", "imageID": "", "ready": true, "restartCount": 2}]);
+            let status = json!({"phase": phase, "conditions": [{"type": "Ready", "status": ready}], "containerStatuses": containers});
+            Arc::new(from_value(json!({"metadata": {"namespace": namespace, "name": name}, "status": status})).unwrap())
+        };
+        let spec = json!({"replicas": 3, "selector": {}, "template": {}});
+        let web = json!({"metadata": {"namespace": "shop", "name": "web"}, "spec": spec, "status": {"replicas": 3}});
+        Snapshot {
+            pods: vec![
+                pod("shop", "a", "Running", "True"),
+                pod("shop", "b", "Failed", "False"),
+                pod("bank", "c", "Running", "True"),
+            ],
+            deployments: vec![Arc::new(from_value(web).unwrap())],
+            ..Snapshot::default()
+        }
+    }
+
+    #[test]
+    fn wanted_metrics_tell_of_the_objects_of_the_deployment() {
+        for (metric, expected) in [
+            ("kube_deployment_spec_replicas", &["{namespace=\"shop\",deployment=\"web\"} 3"][..]),
+            ("kube_deployment_status_replicas_unavailable", &["{namespace=\"shop\",deployment=\"web\"} 0"]),
+            ("kube_pod_container_status_restarts_total", &["{namespace=\"shop\",pod=\"a\",container=\"web\"} 2"]),
+            ("kube_lease_owner", &[]),
+        ] {
+            let text = metrics(&snapshot(), &["shop"].into(), &[metric].into());
+            assert_eq!(text.lines().map(|line| &line[metric.len()..]).collect::<Vec<_>>(), expected, "{metric}");
+        }
+    }
+
+    #[test]
+    fn a_pod_has_a_series_for_every_phase_and_is_in_one() {
+        let text = metrics(&snapshot(), &["shop"].into(), &["kube_pod_status_phase"].into());
+        let on: Vec<&str> = text.lines().filter(|line| line.ends_with(" 1")).collect();
+        assert_eq!(
+            (text.lines().count(), on),
+            (5, vec!["kube_pod_status_phase{namespace=\"shop\",pod=\"a\",phase=\"Running\"} 1"])
+        );
+    }
+}
