@@ -1,4 +1,4 @@
-//! `api.outage`: the API server is away for a minute. Nobody needs it to serve clients, and controllers catch up with what they
+//! `api.outage`: the API server is away for two minutes. Nobody needs it to serve clients, and controllers catch up with what they
 //! have missed. It needs no contract.
 
 use crate::workload::{checks, now_us, start_asking};
@@ -17,8 +17,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 /// How long the API server is away: this is what the fault is, and no wait for something. Liveness probes give up after half a
-/// minute by default, and leaders after 15 s.
-const AWAY_FOR: Duration = Duration::from_secs(60);
+/// minute by default and patient ones after a whole, and leaders after 15 s.
+const AWAY_FOR: Duration = Duration::from_secs(120);
 
 /// Answers of each Service that show that it is served once all is over.
 const SERVED: u64 = 50;
@@ -31,7 +31,7 @@ impl Scenario for ApiServerOutage {
     fn info(&self) -> Info {
         Info {
             name: "api.outage",
-            summary: "the API server is away for a minute: Services with several replicas answer, and controllers catch up",
+            summary: "the API server is away for two minutes: Services with several replicas answer, and controllers catch up",
             needs: &[ApiOutage::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(900),
