@@ -2,16 +2,11 @@
 
 use crate::registry;
 use crate::systems;
+use gauntlet_core::contract::accepted::AcceptedFailure;
 use gauntlet_core::contract::model::Promise;
-use gauntlet_core::{Contract, expectation};
+use gauntlet_core::{Contract, expectation, names};
 use gauntlet_systems::Mutant;
 use std::collections::BTreeSet;
-
-/// Families of promises without mutants, and why. This list only shrinks.
-const WITHOUT_MUTANTS: [(&str, &str); 1] = [(
-    "troubleshooting",
-    "they tell what a mistake looks like, and `troubleshooting.symptoms` makes that mistake itself",
-)];
 
 fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     let names = systems::names().unwrap();
@@ -28,9 +23,9 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
-    promise.judged_in.is_some()
-        || WITHOUT_MUTANTS.iter().any(|(family, _)| id.split('.').next() == Some(*family))
-        || accepted.any(|it| it.promise.value == id && it.check.is_none() && it.subject.is_none())
+    // A symptom that never shows cannot go either.
+    let is_whole = |it: &AcceptedFailure| it.check.as_ref().is_none_or(|check| check.ends_with(names::SYMPTOM_SHOWS));
+    promise.judged_in.is_some() || accepted.any(|it| it.promise.value == id && it.subject.is_none() && is_whole(it))
 }
 
 #[test]

@@ -5,6 +5,7 @@ metadata:
   name: init-job-asks-one-node
   annotations:
     gauntlet.test/breaks: troubleshooting.init-job
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/k8s/production
 patches:

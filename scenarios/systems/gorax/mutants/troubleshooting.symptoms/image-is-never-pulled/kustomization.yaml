@@ -2,6 +2,10 @@
 # says.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: image-is-never-pulled
+  annotations:
+    gauntlet.test/breaks: troubleshooting.image
 resources:
   - ../../../deploy/production
 patches:

@@ -2,6 +2,10 @@
 # finds no place: no node ever tries to pull the image, and the pod is pending.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: no-node-for-a-fourth-pod
+  annotations:
+    gauntlet.test/breaks: troubleshooting.image
 resources:
   - ../../../deploy/production
 patches:

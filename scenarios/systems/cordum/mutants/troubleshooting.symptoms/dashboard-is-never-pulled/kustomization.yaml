@@ -1,0 +1,17 @@
+# Nodes are to have the image of the dashboard already: one that is not there is never pulled, and pods show another status than the
+# guide says.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: dashboard-is-never-pulled
+  annotations:
+    gauntlet.test/breaks: troubleshooting.image
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+resources:
+  - ../../../deploy/k8s/production
+patches:
+  - target: {kind: Deployment, name: cordum-dashboard}
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/imagePullPolicy
+        value: Never

@@ -1,0 +1,12 @@
+# No container may have less than 16Mi: a limit that is too low keeps pods from being created, and none is ever killed for its
+# memory.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: little-memory-is-refused
+  annotations:
+    gauntlet.test/breaks: troubleshooting.memory
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+resources:
+  - ../../../deploy/production
+  - limits.yaml

@@ -1,0 +1,11 @@
+# A Service from before the names had a prefix is still there: an Ingress that names it works, until somebody tidies up.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: service-without-prefix-is-left
+  annotations:
+    gauntlet.test/breaks: troubleshooting.ingress
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+resources:
+  - ../../../deploy/production
+  - service.yaml

@@ -1,0 +1,16 @@
+# Chronos names its node itself. No scheduler looks at its selector, so no pod of it waits for one.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: chronos-is-tied-to-a-node
+  annotations:
+    gauntlet.test/breaks: troubleshooting.selector
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+resources:
+  - ../../../deploy/production
+patches:
+  - target: {kind: Deployment, name: chronos}
+    patch: |
+      - op: add
+        path: /spec/template/spec/nodeName
+        value: node-1
