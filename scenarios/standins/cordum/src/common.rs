@@ -7,6 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use async_nats::jetstream;
 use axum::Router;
+use axum::serve::ListenerExt;
+use gauntlet_agent::lifecycle::LastClient;
 use gauntlet_agent::nats_link::NatsSettings;
 use gauntlet_agent::redis_link::{Link, RedisSettings, Timeouts};
 use gauntlet_agent::settings::{env, millis};
@@ -36,13 +38,14 @@ pub struct Common {
     pub instance: String,
     /// Told to end.
     pub shutdown: CancellationToken,
-    /// Time to stop serving: a while after `shutdown`.
+    /// Time to stop serving: a while after `shutdown`, once no client is sent here any more.
     pub stop: CancellationToken,
-    /// Cancelled a second before `stop`: clients are asked to close their connections, so that none is closed under a request.
+    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections, so that none is closed under a request.
     pub leaving: CancellationToken,
     pub health: Arc<Health>,
     pub metrics: Arc<Metrics>,
     startup: Duration,
+    last_client: LastClient,
 }
 
 impl Common {
@@ -53,13 +56,15 @@ impl Common {
     pub fn from_process() -> Result<Self> {
         let shutdown = lifecycle::shutdown_on_signal()?;
         let drain = millis("DRAIN_MS", 2000)?;
-        let stop = lifecycle::drained(&shutdown, drain);
+        let last_client = LastClient::default();
+        let stop = lifecycle::drained_of_clients(&shutdown, drain, last_client.clone());
         let leaving = lifecycle::drained(&shutdown, drain.saturating_sub(Duration::from_secs(1)));
         Ok(Self {
             instance: env("HOSTNAME").unwrap_or_else(|| format!("process-{}", std::process::id())),
             shutdown,
             stop,
             leaving,
+            last_client,
             health: Arc::new(Health::new(millis("HEALTH_GRACE_MS", 60_000)?)),
             metrics: Arc::new(Metrics::default()),
             startup: millis("STARTUP_DEADLINE_MS", 60_000)?,
@@ -162,7 +167,8 @@ impl Common {
     /// # Errors
     /// The port is taken, or the listener breaks.
     pub async fn serve(&self, address: SocketAddr, router: Router) -> Result<()> {
-        let listener = http_server::bind(address).await?;
+        let last_client = self.last_client.clone();
+        let listener = http_server::bind(address).await?.tap_io(move |_| last_client.arrived());
         tracing::info!(%address, "serving HTTP");
         http_server::serve(listener, router, self.stop.clone()).await
     }

@@ -26,7 +26,8 @@
 //! | `ANSWER_DELAY_MS` | gateway | how much longer each answer of its API takes (0) |
 //! | `HEALTH_GRACE_MS` | all | how long a dependency may be gone before health says so (60000) |
 //! | `STARTUP_DEADLINE_MS` | all | how long to try to reach what is needed, before ending with exit code 1 (60000) |
-//! | `DRAIN_MS` | all | how long to go on serving after TERM (2000) |
+//! | `STARTUP_DELAY_MS` | all | how long it takes before anything else happens (0) |
+//! | `DRAIN_MS` | all | how long to go on serving after TERM (2000), and up to 6 s more while HTTP clients still connect |
 //! | `HTTP_ADDR`, `METRICS_ADDR`, `GRPC_ADDR` | all | listen elsewhere than on the documented ports |
 //!
 //! Ports open when everything needed was reached. `/health` serves as readiness and liveness at once, so it tells
@@ -56,7 +57,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Parser, ValueEnum};
-use gauntlet_agent::lifecycle;
+use gauntlet_agent::{lifecycle, settings};
 
 use common::Common;
 
@@ -102,6 +103,10 @@ pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
 /// A setting that is missing or malformed, a dependency that could not be reached in time, a port that is taken.
 async fn run(service: Service) -> Result<()> {
     let common = Common::from_process()?;
+    let delay = tokio::time::sleep(settings::millis("STARTUP_DELAY_MS", 0)?);
+    if common.shutdown.run_until_cancelled(delay).await.is_none() {
+        return Ok(());
+    }
     match service {
         Service::Gateway => gateway::run(&common).await,
         Service::Scheduler => scheduler::run(&common).await,

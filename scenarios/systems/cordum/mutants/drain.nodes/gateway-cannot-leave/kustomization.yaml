@@ -1,6 +1,10 @@
 # The gateway's budget wants both pods to stay, so that no node under one of them can be drained.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: gateway-cannot-leave
+  annotations:
+    gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/k8s/production
 patches:

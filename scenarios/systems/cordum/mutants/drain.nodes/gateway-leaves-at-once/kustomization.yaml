@@ -1,6 +1,10 @@
 # Both gateway pods prefer one node, no budget holds the second back, and new ones take eight seconds to start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: gateway-leaves-at-once
+  annotations:
+    gauntlet.test/check: drain.nodes/unavailability
 resources:
   - ../../../deploy/k8s/production
 patches:
@@ -19,8 +23,8 @@ patches:
       - op: remove
         path: /spec/template/spec/containers/0/livenessProbe
       - op: add
-        path: /spec/template/spec/containers/0/command
-        value: [sh, -c, sleep 8; exec /gauntlet standin gateway]
+        path: /spec/template/spec/containers/0/env/-
+        value: {name: STARTUP_DELAY_MS, value: "8000"}
       - op: add
         path: /spec/template/spec/affinity
         value:

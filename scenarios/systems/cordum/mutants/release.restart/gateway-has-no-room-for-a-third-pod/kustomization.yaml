@@ -6,6 +6,7 @@ metadata:
   name: gateway-has-no-room-for-a-third-pod
   annotations:
     gauntlet.test/breaks: updates
+    gauntlet.test/check: release.restart/steady-state
 resources:
   - ../../../deploy/k8s/production
 replicas:

@@ -1,6 +1,10 @@
 # The gateway takes eight seconds to start and has no readiness probe, so the old pods are stopped before the new ones serve.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: gateway-ready-before-it-serves
+  annotations:
+    gauntlet.test/check: release.restart/unavailability
 resources:
   - ../../../deploy/k8s/production
 patches:
@@ -13,5 +17,5 @@ patches:
       - op: remove
         path: /spec/template/spec/containers/0/livenessProbe
       - op: add
-        path: /spec/template/spec/containers/0/command
-        value: [sh, -c, sleep 8; exec /gauntlet standin gateway]
+        path: /spec/template/spec/containers/0/env/-
+        value: {name: STARTUP_DELAY_MS, value: "8000"}

@@ -1,6 +1,10 @@
 # A rolling restart of the gateway stops both pods before it starts new ones, which take eight seconds.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: gateway-stops-all-at-once
+  annotations:
+    gauntlet.test/check: release.restart/unavailability
 resources:
   - ../../../deploy/k8s/production
 patches:
@@ -14,5 +18,5 @@ patches:
       - op: remove
         path: /spec/template/spec/containers/0/livenessProbe
       - op: add
-        path: /spec/template/spec/containers/0/command
-        value: [sh, -c, sleep 8; exec /gauntlet standin gateway]
+        path: /spec/template/spec/containers/0/env/-
+        value: {name: STARTUP_DELAY_MS, value: "8000"}
