@@ -21,13 +21,13 @@ use gauntlet_engine::setup::System;
 use gauntlet_engine::{Options, RerunCommand, Scenario, run};
 use gauntlet_provider_embedded::{Embedded, clusters_at_once};
 use gauntlet_report::text;
-use gauntlet_systems as systems;
+use gauntlet_systems::{self as systems, Mutant};
 use libtest_mimic::{Arguments, Failed, Trial};
 use scenarios::registry;
 use scenarios::replacement::overlay_before;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tokio_util::sync::CancellationToken;
 
@@ -220,7 +220,7 @@ fn trials() -> Vec<Trial> {
             let of_scenario = || mutants.iter().filter(|mutant| mutant.scenario == name);
             for mutant in of_scenario() {
                 let overlay = mutant.overlay.clone().unwrap_or_else(|| healthy.overlay.clone());
-                let case = Case { overlay, mutant: Some(mutant.folder.clone()), ..healthy.clone() };
+                let case = Case { overlay, mutant: Some(mutant.clone()), ..healthy.clone() };
                 let title = title(&format!("fails_on::{}", mutant.name));
                 trials.push(trial(title, scenario, case, Embedded::default(), "failed"));
             }
@@ -254,7 +254,7 @@ fn trials() -> Vec<Trial> {
 struct Case {
     system: String,
     overlay: String,
-    mutant: Option<PathBuf>,
+    mutant: Option<Mutant>,
 }
 
 fn trial(
@@ -265,10 +265,15 @@ fn trial(
     expected: &'static str,
 ) -> Trial {
     Trial::test(title, move || {
+        let mutant = case.mutant.clone();
         let results = results_of(case, &[scenario], Arc::new(provider))?;
         let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
+        let mut broken = observations.checks.iter().filter(|result| result.is_broken());
         if verdict.word() == expected {
-            return Ok(());
+            return match mutant.is_none_or(|mutant| broken.any(|result| mutant.is_noticed_by(&result.check))) {
+                true => Ok(()),
+                false => Err(format!("it failed for another reason\n{}", explained(&verdict, &observations)).into()),
+            };
         }
         Err(format!("expected {expected}, got {}\n{}", verdict.word(), explained(&verdict, &observations)).into())
     })
@@ -305,6 +310,7 @@ fn results_of(
     provider: Arc<dyn Provider>,
 ) -> Result<BTreeMap<String, Judged>, Failed> {
     let Case { system, overlay, mutant } = case;
+    let mutant = mutant.map(|mutant| mutant.folder);
     let found = systems::load(&system)?;
     let id = run_id();
     let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports");

@@ -6,7 +6,7 @@
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
 //! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
 
-use gauntlet_core::{Error, suggest, yaml};
+use gauntlet_core::{Check, Error, Situation, names, suggest, yaml};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -35,6 +35,17 @@ impl Mutant {
     /// `SCENARIO/NAME`, as command lines have it.
     pub fn id(&self) -> String {
         format!("{}/{}", self.scenario, self.name)
+    }
+
+    /// Whether this check may be the one that notices it, whatever its promise. A mutant that does not come up says nothing of the
+    /// scenario that it is filed under, unless it names that check or the scenario is about coming up.
+    pub fn is_noticed_by(&self, check: &Check) -> bool {
+        const OF_SET_UP: [&str; 3] = [names::MANIFESTS_ACCEPTED, names::WORKLOAD_STARTS, names::JOB_ENDS];
+        let is_of_set_up = OF_SET_UP.contains(&check.id.name()) && check.situation == Some(Situation::NoFault);
+        match &self.check {
+            Some(id) => *id == check.id.to_string(),
+            None => !is_of_set_up || self.scenario == "deployment.ready",
+        }
     }
 
     fn read(root: &Path, scenario: &str, name: &str) -> Result<Self, Error> {
@@ -120,5 +131,21 @@ mod tests {
             assert_eq!(mutant(root.path(), id).unwrap_err().message, format!("no mutant is called `{id}`"));
         }
         assert_eq!(mutant(root.path(), "a.b/one-servr").unwrap_err().hints, ["did you mean `a.b/one-server`?"]);
+    }
+
+    #[test]
+    fn a_mutant_that_does_not_come_up_is_not_noticed_by_that_alone() {
+        for (scenario, named, broken, expected) in [
+            ("pod.kill", None, names::STEADY_STATE, true),
+            ("pod.kill", None, names::WORKLOAD_STARTS, false),
+            ("pod.kill", Some("pod.kill/workload-starts"), names::WORKLOAD_STARTS, true),
+            ("pod.kill", Some("pod.kill/unavailability"), names::STEADY_STATE, false),
+            ("deployment.ready", None, names::WORKLOAD_STARTS, true),
+        ] {
+            let (name, folder, check) = (String::new(), PathBuf::new(), named.map(str::to_owned));
+            let mutant = Mutant { scenario: scenario.to_owned(), name, folder, promise: None, check, overlay: None };
+            let check = Check::new(scenario, broken, "p").when(Situation::NoFault);
+            assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken}");
+        }
     }
 }

@@ -41,14 +41,13 @@ impl Target {
     /// Whether a check is there to notice this; none is for the healthy deployment.
     pub fn expects(&self, check: &Check) -> bool {
         let Self::Mutant { mutant, promises } = self else { return false };
-        mutant.check.as_ref().is_none_or(|id| *id == check.id.to_string())
-            && (promises.is_empty() || promises.contains(&check.promise))
+        mutant.is_noticed_by(check) && (promises.is_empty() || promises.contains(&check.promise))
     }
 
-    /// The id of the check or the promise that has to notice it; empty where any check will do.
+    /// The id of the check or the promise that has to notice it, or else the name of the scenario.
     pub fn expected(&self) -> &str {
         let Self::Mutant { mutant, .. } = self else { return "" };
-        mutant.check.as_ref().or(mutant.promise.as_ref()).map_or("", String::as_str)
+        mutant.check.as_ref().or(mutant.promise.as_ref()).unwrap_or(&mutant.scenario)
     }
 }
 

@@ -2,6 +2,10 @@
 # there is room for them. A shard that does not answer leaves no file and is noticed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: any-file-is-a-snapshot
+  annotations:
+    gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A restore that finds a snapshot damaged says so, passes over it and ends well with the others.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: damaged-snapshot-passed-over
+  annotations:
+    gauntlet.test/check: backup.faulty/truncated-backup-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A restore tries each stream five times, gives up on it, and ends well; nothing was compared with its checksum before.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: given-up-and-done
+  annotations:
+    gauntlet.test/check: backup.faulty/truncated-backup-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A stream that does not answer is taken for one that is empty, and gets an artefact that says so.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: silence-is-an-empty-stream
+  annotations:
+    gauntlet.test/check: backup.faulty/complete-backup-restores
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A shard that does not answer is passed over: the others are saved, checked, summed and named as ever.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: unreachable-shard-passed-over
+  annotations:
+    gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -2,6 +2,10 @@
 # any other.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: written-under-its-name
+  annotations:
+    gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: restored-without-replicas
   annotations:
     gauntlet.test/breaks: nats.backup
+    gauntlet.test/check: backup.nats/data-restored
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: claim-is-emptydir
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/backup-files
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/backup-job
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: local-time
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/backup-files
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: stale-snapshot
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/data-restored
 resources:
   - ../../../deploy/k8s/production
 patches:

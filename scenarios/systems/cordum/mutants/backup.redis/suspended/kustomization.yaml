@@ -5,6 +5,7 @@ metadata:
   name: suspended
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/backup-not-suspended
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: truncated
   annotations:
     gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/restore-works
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: all-schedulers-at-once
   annotations:
     gauntlet.test/breaks: budget.services
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

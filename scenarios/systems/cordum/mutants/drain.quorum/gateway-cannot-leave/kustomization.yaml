@@ -5,6 +5,7 @@ metadata:
   name: gateway-cannot-leave
   annotations:
     gauntlet.test/breaks: budget.services
+    gauntlet.test/check: drain.quorum/eviction-granted
 resources:
   - ../../../deploy/k8s/production
 patches:

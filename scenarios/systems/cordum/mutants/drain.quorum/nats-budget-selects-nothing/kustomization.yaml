@@ -5,6 +5,7 @@ metadata:
   name: nats-budget-selects-nothing
   annotations:
     gauntlet.test/breaks: nats.quorum
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: redis-budget-too-low
   annotations:
     gauntlet.test/breaks: redis.quorum
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

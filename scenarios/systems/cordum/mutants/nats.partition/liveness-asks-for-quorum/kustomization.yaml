@@ -1,6 +1,10 @@
 # The liveness probe is plain /healthz, which fails on a server that its peers do not reach: it is killed for the cut.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: liveness-asks-for-quorum
+  annotations:
+    gauntlet.test/check: nats.partition/survivors-keep-running
 resources:
   - ../../../deploy/k8s/production
 patches:

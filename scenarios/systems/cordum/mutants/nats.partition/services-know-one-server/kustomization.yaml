@@ -1,6 +1,10 @@
 # Gateway and scheduler know one of the three servers: when the way to it is cut, two that they could use go unused.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: services-know-one-server
+  annotations:
+    gauntlet.test/check: nats.partition/majority-served
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # Services make their streams with one copy: a peer on the side of the few goes on acknowledging by itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: streams-on-one-peer
+  annotations:
+    gauntlet.test/check: nats.partition/stream-replicas
 resources:
   - ../../../deploy/k8s/production
 patches:

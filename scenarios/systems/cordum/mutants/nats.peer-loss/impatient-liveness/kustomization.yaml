@@ -5,6 +5,7 @@ metadata:
   name: impatient-liveness
   annotations:
     gauntlet.test/breaks: nats.consensus
+    gauntlet.test/check: nats.peer-loss/survivors-keep-running
 resources:
   - ../../../deploy/k8s/production
 patches:

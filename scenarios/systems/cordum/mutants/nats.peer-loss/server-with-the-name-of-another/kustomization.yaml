@@ -5,6 +5,7 @@ metadata:
   name: server-with-the-name-of-another
   annotations:
     gauntlet.test/breaks: nats.cluster
+    gauntlet.test/check: nats.peer-loss/names-covered
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # Gateway and scheduler know one of the three servers: the cluster goes on without it, they do not.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: services-know-one-server
+  annotations:
+    gauntlet.test/check: nats.peer-loss/served-again
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A server takes a new name each time it starts: the peer that comes back is a fourth one, and the third never does.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: stranger-after-a-restart
+  annotations:
+    gauntlet.test/check: nats.peer-loss/replicas-current
 resources:
   - ../../../deploy/k8s/production
 patches:

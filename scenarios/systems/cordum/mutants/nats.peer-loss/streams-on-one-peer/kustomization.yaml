@@ -1,6 +1,10 @@
 # Services make their streams with one copy: all is well until its peer is lost.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: streams-on-one-peer
+  annotations:
+    gauntlet.test/check: nats.peer-loss/stream-replicas
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # Streams lie in the container's own file system: two servers come back empty and outvote the one that remembers.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: data-lost-with-the-process
+  annotations:
+    gauntlet.test/check: nats.quorum-loss/messages-intact
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: liveness-asks-for-quorum
   annotations:
     gauntlet.test/breaks: nats.consensus
+    gauntlet.test/check: nats.quorum-loss/survivors-keep-running
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # A server waits three quarters of a minute before it starts, as if that gave its peers time to come up.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: servers-wait-before-they-start
+  annotations:
+    gauntlet.test/check: nats.quorum-loss/served-again
 resources:
   - ../../../deploy/k8s/production
 patches:

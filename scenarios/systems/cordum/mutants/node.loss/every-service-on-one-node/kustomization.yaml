@@ -1,6 +1,10 @@
 # For short ways between them, all services prefer the node on which others are.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: every-service-on-one-node
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # An additional worker is a pod without a controller.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: nobody-replaces-the-pod
+  annotations:
+    gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/k8s/production
   - worker.yaml

@@ -1,6 +1,10 @@
 # Redis starts only where no other seems to run. Whoever stops in order takes the lock away, which a lost pod cannot.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: redis-leaves-its-lock-behind
+  annotations:
+    gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # An update stops both gateways before new ones are ready.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: gateways-at-once
+  annotations:
+    gauntlet.test/check: procedures.printed/unavailability
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -1,6 +1,10 @@
 # Data and nodes.conf lie in the container's own file system: a node that dies comes back as a stranger and never rejoins.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: identity-lost-on-restart
+  annotations:
+    gauntlet.test/check: redis.failover/primary-rejoins
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: replicas-never-promoted
   annotations:
     gauntlet.test/breaks: redis.failover
+    gauntlet.test/check: redis.failover/replica-takeover
 resources:
   - ../../../deploy/k8s/production
 patches:

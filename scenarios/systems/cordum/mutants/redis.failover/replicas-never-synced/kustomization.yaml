@@ -6,6 +6,7 @@ metadata:
   name: replicas-never-synced
   annotations:
     gauntlet.test/breaks: redis.failover
+    gauntlet.test/check: redis.failover/replicas-in-sync
 resources:
   - ../../../deploy/k8s/production
 patches:

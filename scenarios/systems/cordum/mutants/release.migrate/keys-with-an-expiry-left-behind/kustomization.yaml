@@ -5,6 +5,7 @@ metadata:
   name: keys-with-an-expiry-left-behind
   annotations:
     gauntlet.test/breaks: migration
+    gauntlet.test/check: release.migrate/data-migrated
 resources:
   - ../../../deploy/k8s/production
   - ../../../deploy/k8s/migrate/copy.yaml
