@@ -394,6 +394,12 @@ pub enum Finding {
     Alert {
         state: AlertState,
     },
+    /// A limit was exceeded while so many tasks could run at once on so few processors of this machine.
+    Overloaded {
+        seen: Box<Finding>,
+        runnable: u32,
+        processors: u32,
+    },
     /// Why nothing can be said.
     NotObserved {
         reason: NotObserved,

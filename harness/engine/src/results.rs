@@ -22,7 +22,8 @@ impl ScenarioContext {
     }
 
     /// Records a result. Where no person has confirmed the promise, or its failure is accepted, it decides nothing.
-    /// What is switched off is left out. What a stand-in answered on a port that nobody declares is not judged.
+    /// What is switched off is left out. What a stand-in answered on a port that nobody declares is not judged, and a limit that
+    /// an overloaded machine exceeds by little is unknown.
     pub fn record(&self, result: CheckResult) {
         if self.disabled.contains(&result.check.promise) {
             self.observe(|observations| observations.disabled.insert(result.check.promise));
@@ -33,7 +34,7 @@ impl ScenarioContext {
             None => result,
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
-        let result = accepted::counted(&self.accepted, result);
+        let result = self.processors.unless_overloaded(accepted::counted(&self.accepted, result));
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();

@@ -67,8 +67,13 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 }
 
 /// What was seen of a promise that was not confirmed then does not count now, and a failure that was accepted still is. What only the
-/// real program could tell does not hold now either.
+/// real program could tell does not hold now either, and the machine was as overloaded as it was.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
+    let was_overloaded =
+        |old: &&CheckResult| matches!(&old.finding, Finding::Overloaded { seen, .. } if **seen == new.finding);
+    if let Some(old) = old.filter(was_overloaded) {
+        return old.clone();
+    }
     match old.map(|old| old.outcome) {
         Some(Outcome::NotJudged) if new.outcome == Outcome::Held => {
             CheckResult { outcome: Outcome::NotJudged, ..new.clone() }
@@ -233,5 +238,15 @@ mod tests {
         let errors = vec![Reason::Error { message: "lost the cluster".into() }];
         assert_eq!(again.new, Verdict::Inconclusive { reasons: errors });
         assert!(again.differs());
+    }
+
+    #[test]
+    fn what_an_overloaded_machine_has_exceeded_stays_unknown() {
+        let new = result("limit", Outcome::Broken);
+        let finding = Finding::Overloaded { seen: Box::new(new.finding.clone()), runnable: 20, processors: 2 };
+        let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
+        assert_eq!(counted_as(Some(&old), &new), old);
+        let other = CheckResult { finding: Finding::NoBackup, ..new };
+        assert_eq!(counted_as(Some(&old), &other), other);
     }
 }

@@ -1,9 +1,11 @@
 //! Whether this machine was too busy for the probes of a cluster that runs on it. A failure that consists of nothing else than probes
 //! without an answer in time then says nothing of the deployment.
 //!
+//! - [`limits`]: whether a limit was exceeded only for that
 //! - [`pressure`]: how busy the processors were, and whether a probe could be answered meanwhile
 //! - [`timeouts`]: whether pods were only late, or something else is wrong with them
 
+mod limits;
 mod pressure;
 mod timeouts;
 
@@ -38,6 +40,11 @@ impl Processors {
         let can_tell = cluster.capabilities().contains(&Capability::MeasureProcessors);
         let measuring = can_tell.then(|| AbortOnDropHandle::new(tokio::spawn(measure(readings.clone()))));
         Self { readings, measuring, begun: ready::now() }
+    }
+
+    /// The result, or that nothing is known where it exceeds a limit by little and the machine was overloaded just then.
+    pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
+        limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Why nothing can be said of these pods of a namespace, which have been unready or restarted since then. `None` where something
@@ -145,7 +152,7 @@ mod tests {
     }
 
     /// A minute on two processors.
-    fn readings(runnable: u64) -> Readings {
+    pub fn readings(runnable: u64) -> Readings {
         let mut readings = Readings::default();
         for second in 0..=60 {
             let (at_us, ticks) = (second * 1_000_000, second * 200);

@@ -68,6 +68,11 @@ impl Pressure {
         queue / (1.0 - self.stolen_percent / 100.0).max(0.01)
     }
 
+    /// Whether everything took at least five times as long as usual.
+    pub fn is_overload(&self) -> bool {
+        self.slower() >= 5.0
+    }
+
     /// Whether a probe may have had no answer within `timeout` only because its answer had to wait for a processor.
     pub fn explains_timeout(&self, timeout: Duration) -> bool {
         ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()

@@ -5,7 +5,7 @@ use super::anomaly::{self, examples, of_all, shortfalls};
 use super::ingress::{self, ingress_mistake, ingress_mistakes};
 use super::jobs;
 use super::mistake::{by_object, limited_use, mistake, silent_routes};
-use super::not_observed::not_observed;
+use super::not_observed::{not_observed, overloaded};
 use super::words::{count, group, is, list, milliseconds, number, plural, seconds, seconds_beside, was};
 use super::{backup, matrix, startup};
 use gauntlet_core::checkers::Anomalies;
@@ -356,6 +356,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Alert { state } => alert(state),
         Finding::JobsNotDone { of, states, late, limit_us } => jobs::not_done(*of, states, *late, *limit_us),
         Finding::NotObserved { reason } => not_observed(reason),
+        Finding::Overloaded { seen, runnable, processors } => overloaded(&self::finding(seen), *runnable, *processors),
         Finding::NamesNotCovered { certificates } => names_not_covered(certificates),
         Finding::NoLongerReady { pods } => format!("{} no longer ready", list(pods)),
         Finding::LivenessFails { messages } => {

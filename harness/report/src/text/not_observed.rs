@@ -20,8 +20,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::BusyProcessors { pods, waited_percent, stolen_percent, runnable, processors } => {
             return format!(
                 "the machine was too busy for {} to answer probes in time: tasks waited for a processor {waited_percent} % of the \
-                 time, {runnable} at once for {processors}, and its host took {stolen_percent} %; run fewer things beside it, \
-                 such as with a lower --parallel, or give it more processors",
+                 time, {runnable} at once for {processors}, and its host took {stolen_percent} %; {RELIEF}",
                 list(pods)
             );
         }
@@ -116,6 +115,16 @@ pub fn not_observed(reason: &NotObserved) -> String {
     };
     text.to_owned()
 }
+
+/// Why what was `seen` says nothing of the deployment.
+pub fn overloaded(seen: &str, runnable: u32, processors: u32) -> String {
+    format!(
+        "the machine was too busy to tell, with {runnable} tasks at once for {processors} processors: {seen}; {RELIEF}"
+    )
+}
+
+/// What to do about a machine that is too busy.
+const RELIEF: &str = "run fewer things beside it, such as with a lower --parallel, or give it more processors";
 
 /// One port with who leads there, or all that probes ask.
 fn undeclared(ports: &[UndeclaredPort]) -> String {

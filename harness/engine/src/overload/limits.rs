@@ -1,0 +1,74 @@
+//! Limits that hold only where processors are to be had: stores that stand still for seconds elect late, and take each other for lost.
+//! Pure.
+
+use super::pressure::Readings;
+use gauntlet_core::finding::Allowed;
+use gauntlet_core::{CheckResult, Finding, Outcome};
+
+/// A limit that is exceeded more than so many times is broken on any machine.
+const EXCEEDED_AT_MOST: f64 = 4.0;
+
+/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded.
+pub fn unless_overloaded(result: CheckResult, readings: &Readings) -> CheckResult {
+    let pressure = time_of_excess(&result).and_then(|(from_us, to_us)| readings.during(from_us, to_us));
+    let Some(pressure) = pressure.filter(|pressure| pressure.is_overload()) else { return result };
+    let finding = Finding::Overloaded {
+        seen: Box::new(result.finding),
+        // It is small and not negative.
+        runnable: pressure.runnable.round() as u32,
+        processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
+    };
+    // Nobody is to compare other runs with what was measured.
+    CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
+}
+
+/// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
+fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
+    let at_us = result.moment.as_ref().filter(|_| result.is_broken())?.at_ms * 1000;
+    let (times, from_us, to_us) = match result.finding {
+        // Its moment is that at which the limit was reached.
+        Finding::Unavailable { us, limit_us, .. } => {
+            let from_us = at_us.saturating_sub(limit_us);
+            (us as f64 / limit_us as f64, from_us, from_us + us)
+        }
+        Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
+            (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
+        }
+        _ => return None,
+    };
+    // A limit of nothing is exceeded infinitely many times.
+    (times <= EXCEEDED_AT_MOST).then_some((from_us, to_us))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::readings;
+    use super::*;
+    use gauntlet_core::Check;
+
+    #[test]
+    fn only_a_limit_that_was_exceeded_by_little_on_an_overloaded_machine_is_unknown() {
+        let away = |seconds: u64| Finding::Unavailable {
+            client: "db".into(),
+            group: None,
+            us: seconds * 1_000_000,
+            limit_us: 12_000_000,
+        };
+        let lost = |lost, allowed| Finding::Losses { lost, acknowledged: 1000, allowed, examples: Default::default() };
+        for (finding, runnable, expected) in [
+            (away(14), 20, Outcome::Unknown),
+            (away(14), 6, Outcome::Broken),
+            (away(49), 20, Outcome::Broken),
+            (lost(30, Allowed::Percent(1.0)), 20, Outcome::Unknown),
+            (lost(50, Allowed::Percent(1.0)), 20, Outcome::Broken),
+            (lost(1, Allowed::Percent(0.0)), 20, Outcome::Broken),
+            (lost(1, Allowed::Count(0)), 20, Outcome::Broken),
+            (Finding::NoBackup, 20, Outcome::Broken),
+        ] {
+            let result = Check::new("s", "c", "p").broken(finding.clone()).at(20_000);
+            assert_eq!(unless_overloaded(result, &readings(runnable)).outcome, expected, "{finding:?} {runnable}");
+        }
+        let held = Check::new("s", "c", "p").held(away(3)).at(20_000);
+        assert_eq!(unless_overloaded(held.clone(), &readings(20)), held);
+    }
+}
