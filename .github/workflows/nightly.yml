@@ -30,7 +30,7 @@ jobs:
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p gauntlet --test live -- --include-ignored --test-threads=1
-  # Whether each mutant is killed by the check that is meant to, which its test does not ask.
+  # Whether each mutant breaks the promise that it is meant to, which its test does not ask.
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -58,7 +58,7 @@ jobs:
           path: target/debian
           if-no-files-found: warn
   run:
-    name: ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
+    name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     permissions:
@@ -67,26 +67,30 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        system: [cordum]
         kubernetes: ["1.30", "1.31", "1.32", "1.33", "1.34", "1.35", "1.36", "1.37"]
         kind-config: [cluster]
         include:
-          - {kubernetes: "1.36", kind-config: three-control-planes}
+          - {system: cordum, kubernetes: "1.36", kind-config: three-control-planes}
+          - {system: gorax, kubernetes: "1.36", kind-config: cluster}
+          - {system: kosmos, kubernetes: "1.36", kind-config: cluster}
+          - {system: nexus, kubernetes: "1.36", kind-config: cluster}
+          - {system: volundr, kubernetes: "1.36", kind-config: cluster}
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/run
         with:
-          system: cordum
-          overlay: production
+          system: ${{ matrix.system }}
           kubernetes: ${{ matrix.kubernetes }}
           kind-config: ${{ matrix.kind-config }}
           scenarios: ${{ inputs.scenarios }}
           seed: ${{ inputs.seed }}
-          artifact: gauntlet-${{ matrix.kubernetes }}-${{ matrix.kind-config }}
+          artifact: gauntlet-${{ matrix.system }}-${{ matrix.kubernetes }}-${{ matrix.kind-config }}
       - name: Publish the JUnit report
         if: always()
         uses: mikepenz/action-junit-report@v5
         with:
           report_paths: gauntlet-reports/*/junit.xml
-          check_name: ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
+          check_name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
           # The run itself has failed the job where a promise was broken.
           fail_on_failure: false
