@@ -4,7 +4,9 @@
 //! - [`permissions`]: what a run must be allowed to do
 //! - [`nodes`]: which nodes may be disturbed
 //! - [`storage`]: whether there are volumes for the claims
+//! - [`dns`]: whether the cluster's DNS runs
 
+mod dns;
 pub mod nodes;
 mod permissions;
 mod storage;
@@ -140,6 +142,8 @@ impl Provider for Kubeconfig {
         namespaces.extend(wanted.namespaces);
         ownership::check_free(&access, &namespaces).await?;
         storage::check(&access, &made).await?;
+        let asked = wanted.interrupted.run_until_cancelled(dns::check(&access)).await;
+        asked.unwrap_or_else(|| Err(Error::harness("interrupted")))?;
         let mut running = self.running(wanted.id, access, None, denials).await?;
         if running.nodes.workers.is_empty() {
             return Err(Error::input(format!("no node of context {} takes pods", self.context)));
