@@ -4,6 +4,7 @@
 use super::clients::{Client, Load, SERVICES};
 use super::environment::CONSUMER;
 use super::fleet::Histories;
+use super::now_us;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, latency};
 use gauntlet_core::checks::CheckInput;
@@ -110,7 +111,7 @@ pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
         let Some(finding) = not_done(history, &pipeline.done_state, pipeline.done_within.0) else { continue };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(names::JOBS_DONE, promise).when(Situation::NoFault);
-        ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding));
+        ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));
     }
 }
 

@@ -9,7 +9,7 @@ use gauntlet_core::{CheckResult, Finding, Outcome};
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
 /// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded.
-pub fn unless_overloaded(result: CheckResult, readings: &Readings) -> CheckResult {
+pub fn counted(result: CheckResult, readings: &Readings) -> CheckResult {
     let pressure = time_of_excess(&result).and_then(|(from_us, to_us)| readings.during(from_us, to_us));
     let Some(pressure) = pressure.filter(|pressure| pressure.is_overload()) else { return result };
     let finding = Finding::Overloaded {
@@ -34,6 +34,10 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
             (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
         }
+        // Its moment is that at which the last of them had ended. How late they were is not known.
+        Finding::JobsNotDone { ref states, limit_us, .. } if states.is_empty() => {
+            (1.0, at_us.saturating_sub(limit_us), at_us)
+        }
         _ => return None,
     };
     // A limit of nothing is exceeded infinitely many times.
@@ -55,6 +59,10 @@ mod tests {
             limit_us: 12_000_000,
         };
         let lost = |lost, allowed| Finding::Losses { lost, acknowledged: 1000, allowed, examples: Default::default() };
+        let jobs = |states: &[&str]| {
+            let states = states.iter().map(|state| ((*state).to_owned(), 1)).collect();
+            Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
+        };
         for (finding, runnable, expected) in [
             (away(14), 20, Outcome::Unknown),
             (away(14), 6, Outcome::Broken),
@@ -63,12 +71,15 @@ mod tests {
             (lost(50, Allowed::Percent(1.0)), 20, Outcome::Broken),
             (lost(1, Allowed::Percent(0.0)), 20, Outcome::Broken),
             (lost(1, Allowed::Count(0)), 20, Outcome::Broken),
+            (jobs(&[]), 20, Outcome::Unknown),
+            (jobs(&[]), 6, Outcome::Broken),
+            (jobs(&["DENIED"]), 20, Outcome::Broken),
             (Finding::NoBackup, 20, Outcome::Broken),
         ] {
             let result = Check::new("s", "c", "p").broken(finding.clone()).at(20_000);
-            assert_eq!(unless_overloaded(result, &readings(runnable)).outcome, expected, "{finding:?} {runnable}");
+            assert_eq!(counted(result, &readings(runnable)).outcome, expected, "{finding:?} {runnable}");
         }
         let held = Check::new("s", "c", "p").held(away(3)).at(20_000);
-        assert_eq!(unless_overloaded(held.clone(), &readings(20)), held);
+        assert_eq!(counted(held.clone(), &readings(20)), held);
     }
 }

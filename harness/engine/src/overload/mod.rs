@@ -43,8 +43,8 @@ impl Processors {
     }
 
     /// The result, or that nothing is known where it exceeds a limit by little and the machine was overloaded just then.
-    pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
-        limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner))
+    pub fn counted(&self, result: CheckResult) -> CheckResult {
+        limits::counted(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Why nothing can be said of these pods of a namespace, which have been unready or restarted since then. `None` where something
@@ -172,6 +172,7 @@ mod tests {
             event("Warning", "Unhealthy", "Readiness probe failed: dial tcp 10.0.0.1:80: connect: connection refused");
         let answers_500 =
             event("Warning", "Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 500");
+        let silent = event("Warning", "Unhealthy", "Liveness probe failed: ");
         let missing = event("Warning", "FailedMount", "secret \"db\" not found");
         let creating = json!({"waiting": {"reason": "ContainerCreating"}});
         for (why, events, state, last, runnable, says_nothing) in [
@@ -184,6 +185,8 @@ mod tests {
             ("too little memory", vec![&late, &killed], &runs, &ended(137, "OOMKilled"), overloaded, false),
             ("a port on which nobody listens", vec![&late, &refused], &runs, &none, overloaded, false),
             ("a probe that is answered with 500", vec![&late, &answers_500], &runs, &none, overloaded, false),
+            ("a script that gave up by itself, too", vec![&late, &silent], &runs, &none, overloaded, true),
+            ("only a script that says no", vec![&silent], &runs, &none, overloaded, false),
             ("a missing Secret", vec![&missing], &creating, &none, overloaded, false),
             ("nothing is known", vec![], &runs, &none, overloaded, false),
         ] {

@@ -43,6 +43,8 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
         let message = event.message.as_deref().unwrap_or_default();
         match event.reason.as_deref() {
             Some("Unhealthy") if is_timeout(message) => times.push((first.max(since), last)),
+            // Scripts give up after a time of their own, and say nothing. That counts only beside attempts without an answer.
+            Some("Unhealthy") if message.trim_end().ends_with(" probe failed:") => {}
             Some("Killing") if is_by_probe(message) => killed += event.count.unwrap_or(1),
             Some("BackOff") if message.starts_with("Back-off restarting ") => is_backing_off = true,
             _ if event.type_.as_deref() == Some("Warning") => return None,
