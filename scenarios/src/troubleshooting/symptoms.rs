@@ -10,13 +10,14 @@ use gauntlet_chaos::mistake::{Mistake, Restarted};
 use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::troubleshooting::{Sign, Symptom};
+use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Control, Error, Finding, Info, Subject, names};
+use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long a symptom may take to show: programs try for a minute to reach what they need, and only their second end is followed by a
@@ -149,6 +150,9 @@ async fn produce<F: Fault>(
             let check = check(ctx, names::SYMPTOM_SHOWS, look.symptom);
             ctx.record(match &shown {
                 Ok(()) => check.held(Finding::AsExpected),
+                Err(late) if may_be_ignored(look.symptom, &ctx.cluster().capabilities()) => {
+                    check.unknown(late.finding(None))
+                }
                 Err(late) => check.broken(late.finding(None)),
             });
             shown.is_ok()
@@ -177,6 +181,12 @@ async fn produce<F: Fault>(
     Ok(gone.await.into_iter().all(|is_gone| is_gone))
 }
 
+/// Whether the cluster may be why a cause has no symptom: the API takes NetworkPolicies also where nothing enforces them.
+fn may_be_ignored(symptom: &Symptom, capabilities: &BTreeSet<Capability>) -> bool {
+    let is_policy = symptom.cause.as_ref().is_some_and(|cause| cause.kind == CauseKind::NetworkPolicy);
+    is_policy && !capabilities.contains(&Capability::EnforcePolicies)
+}
+
 /// Waits until the symptom shows, or does not.
 async fn wait(ctx: &ScenarioContext, look: &Look<'_>, shows: bool, within: Duration) -> Result<(), TimedOut<String>> {
     let symptom = &look.symptom.symptom.value;
@@ -187,4 +197,24 @@ async fn wait(ctx: &ScenarioContext, look: &Look<'_>, shows: bool, within: Durat
         Err(error) => Err(error.message),
     };
     ctx.poll_until(&what, within, is_so).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_policy_may_be_ignored_and_only_where_nothing_is_known_to_enforce_it() {
+        let enforces = BTreeSet::from([Capability::EnforcePolicies]);
+        for (kind, capabilities, expected) in [
+            ("NetworkPolicy", &BTreeSet::new(), true),
+            ("NetworkPolicy", &enforces, false),
+            ("Service", &BTreeSet::new(), false),
+        ] {
+            let symptom =
+                format!("{{symptom: s, cause: {{kind: {kind}, name: a, namespace: b}}, seen: not-ready, promise: p}}");
+            let symptom: Symptom = gauntlet_core::yaml::parse("system.yaml", &symptom).unwrap();
+            assert_eq!(may_be_ignored(&symptom, capabilities), expected, "{kind} {capabilities:?}");
+        }
+    }
 }
