@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-leaves-at-once
   annotations:
-    gauntlet.test/check: drain.nodes/unavailability
+    gauntlet.test/check: drain.nodes/always-a-pod
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-ready-before-it-serves
   annotations:
-    gauntlet.test/check: release.restart/unavailability
+    gauntlet.test/check: release.restart/few-requests-fail
 resources:
   - ../../../deploy/k8s/production
 patches:

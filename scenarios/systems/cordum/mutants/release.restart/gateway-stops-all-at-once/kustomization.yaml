@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-stops-all-at-once
   annotations:
-    gauntlet.test/check: release.restart/unavailability
+    gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/k8s/production
 patches:

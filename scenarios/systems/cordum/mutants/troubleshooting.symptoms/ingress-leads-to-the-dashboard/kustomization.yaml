@@ -1,0 +1,17 @@
+# The Ingress leads everything to the dashboard, which hands requests for the API on: somebody answers, whatever the gateway does.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: ingress-leads-to-the-dashboard
+  annotations:
+    gauntlet.test/breaks: troubleshooting.gateway
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
+resources:
+  - ../../../deploy/k8s/production
+patches:
+  - target: {kind: Ingress, name: cordum}
+    patch: |
+      - op: remove
+        path: /spec/rules/0/http/paths/0
+      - op: remove
+        path: /spec/rules/0/http/paths/0
