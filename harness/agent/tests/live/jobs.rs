@@ -55,9 +55,10 @@ pub fn jobs_that_were_confirmed_before_the_work_are_found_lost() {
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
 }
 
-/// At this pace the others are always at work, with fewer jobs than a starting worker takes at once.
+/// At this pace the others are always at work, with fewer jobs than a starting worker takes at once: those of the killed one
+/// alone may fill a batch of the usual size.
 pub fn jobs_that_a_starting_worker_takes_from_others_are_found_done_twice() {
-    let report = after_a_loss(&[("JOB_RESET_AT_START", "true"), ("JOB_DURATION_MS", "500")]);
+    let report = after_a_loss(&[("JOB_RESET_AT_START", "true"), ("JOB_DURATION_MS", "500"), ("JOB_BATCH", "256")]);
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
 }
 
