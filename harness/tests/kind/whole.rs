@@ -14,7 +14,7 @@ pub fn a_whole_run_creates_loads_and_deletes() {
     // agents on the nodes, too, without which it would be skipped.
     let ended = machine.run(&["--kubernetes", "1.35", "--image-archive", &archive], &[]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no node of the Redis Cluster answers"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("no other node answered what it sees"), "{}", ended.stdout);
     let reached = "-worker (ingress-ready=true) is reached at http://127.0.0.1:32768 and https://127.0.0.1:32769";
     assert!(ended.stderr.contains(reached), "{}", ended.stderr);
     let calls = machine.calls();
@@ -72,7 +72,7 @@ pub fn two_clusters_are_there_at_once_and_go_both() {
     let variables = [("FAKE_AT_ONCE", "2"), ("FAKE_KUBECONFIG_2", two.kubeconfig.as_str())];
     let ended = machine.run(&["--parallel", "2", "--repeat", "2"], &variables);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no node of the Redis Cluster answers"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("no other node answered what it sees"), "{}", ended.stdout);
     let (calls, created) = (machine.calls(), machine.created());
     let told = calls.join("\n");
     assert_eq!(created.len(), 2, "{told}");
