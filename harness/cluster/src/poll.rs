@@ -6,8 +6,9 @@ use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks.
-const POLL_EVERY: Duration = Duration::from_millis(500);
+/// Between two looks, at least and at most.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(500);
+const LONGEST_PAUSE: Duration = Duration::from_secs(3);
 
 /// It had not come to be at the deadline.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +50,7 @@ where
 {
     let mut waiting = Waiting::start(what, within, progress);
     loop {
+        let began = Instant::now();
         let last_seen = match look().await {
             Ok(found) => return Ok(found),
             Err(last_seen) => last_seen,
@@ -57,8 +59,14 @@ where
         if Instant::now() >= waiting.until() {
             return Err(TimedOut { after: within, last_seen, message: waiting.gave_up() });
         }
-        sleep(POLL_EVERY).await;
+        sleep(pause(began.elapsed(), waiting.until().saturating_duration_since(Instant::now()))).await;
     }
+}
+
+/// The pause after a look that took so long, with so much time left. Many looks start programs in the pods that are being measured, and
+/// are slow where these are short of processors: they are not to take what little there is.
+fn pause(took: Duration, left: Duration) -> Duration {
+    (took * 2).min(left).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)
 }
 
 #[cfg(test)]
@@ -78,5 +86,13 @@ mod tests {
         let never = async || Err::<(), _>("nothing");
         let late = poll_until(&Quiet, "it", Duration::ZERO, never).await.unwrap_err();
         assert_eq!((late.last_seen, late.to_string().as_str()), ("nothing", "waited 0ms for it; last seen: nothing"));
+    }
+
+    #[test]
+    fn slow_looks_are_followed_by_longer_pauses_which_end_near_the_deadline() {
+        let ms = Duration::from_millis;
+        for (took, left, expected) in [(10, 9000, 500), (800, 9000, 1600), (5000, 9000, 3000), (5000, 700, 700)] {
+            assert_eq!(pause(ms(took), ms(left)), ms(expected), "{took} {left}");
+        }
     }
 }
