@@ -20,12 +20,13 @@ const SELECTOR: &str = "k8s-app=kube-dns";
 /// A DNS that is elsewhere, or that the user may not look at, is taken to run.
 ///
 /// # Errors
-/// It has pods, and none of them is ready.
+/// It has pods and none of them is ready, or the API does not tell.
 pub async fn check(access: &Access) -> Result<(), Error> {
     let api: Api<Pod> = Api::namespaced(access.client.clone(), "kube-system");
     let look = async || match api.list(&ListParams::default().labels(SELECTOR)).await {
         Ok(pods) => serves(&pods.items),
-        Err(_) => Ok(()),
+        Err(kube::Error::Api(status)) if status.code == 403 => Ok(()),
+        Err(error) => Err(format!("its pods cannot be listed: {error}")),
     };
     poll_until(&Quiet, "the cluster's DNS", READY_WITHIN, look).await.map_err(|late| {
         Error::harness(format!("the cluster's DNS does not run: {}", late.last_seen))
