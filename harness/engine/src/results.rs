@@ -34,7 +34,7 @@ impl ScenarioContext {
             None => result,
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
-        let result = self.processors.counted(accepted::counted(&self.accepted, result));
+        let result = self.processors.unless_overloaded(accepted::counted(&self.accepted, result));
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();

@@ -1,17 +1,17 @@
 //! Limits that hold only where processors are to be had: stores that stand still for seconds elect late, and take each other for lost.
 //! Pure.
 
-use super::pressure::Readings;
+use super::pressure::{Pressure, Readings};
 use gauntlet_core::finding::Allowed;
 use gauntlet_core::{CheckResult, Finding, Outcome};
 
 /// A limit that is exceeded more than so many times is broken on any machine.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
-/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded.
-pub fn counted(result: CheckResult, readings: &Readings) -> CheckResult {
-    let pressure = time_of_excess(&result).and_then(|(from_us, to_us)| readings.during(from_us, to_us));
-    let Some(pressure) = pressure.filter(|pressure| pressure.is_overload()) else { return result };
+/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or a wait that has
+/// just ended was in vain while it hardly moved at all.
+pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
+    let Some(pressure) = excuse(&result, readings, now_us) else { return result };
     let finding = Finding::Overloaded {
         seen: Box::new(result.finding),
         // It is small and not negative.
@@ -20,6 +20,19 @@ pub fn counted(result: CheckResult, readings: &Readings) -> CheckResult {
     };
     // Nobody is to compare other runs with what was measured.
     CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
+}
+
+fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
+    match result.finding {
+        // How much longer it would have taken is not known.
+        Finding::TimedOut { after_us, .. } if result.is_broken() => {
+            readings.during(now_us.saturating_sub(after_us), now_us).filter(Pressure::explains_any_delay)
+        }
+        _ => {
+            let (from_us, to_us) = time_of_excess(result)?;
+            readings.during(from_us, to_us).filter(Pressure::is_overload)
+        }
+    }
 }
 
 /// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
@@ -34,7 +47,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
             (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
         }
-        // Its moment is that at which the last of them had ended. How late they were is not known.
+        // Its moment is that of the check, soon after the last of them had ended. How late they were is not known.
         Finding::JobsNotDone { ref states, limit_us, .. } if states.is_empty() => {
             (1.0, at_us.saturating_sub(limit_us), at_us)
         }
@@ -63,7 +76,10 @@ mod tests {
             let states = states.iter().map(|state| ((*state).to_owned(), 1)).collect();
             Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
         };
+        let timed_out = || Finding::TimedOut { after_us: 30_000_000, limit_us: None, last_seen: None };
         for (finding, runnable, expected) in [
+            (timed_out(), 20, Outcome::Broken),
+            (timed_out(), 40, Outcome::Unknown),
             (away(14), 20, Outcome::Unknown),
             (away(14), 6, Outcome::Broken),
             (away(49), 20, Outcome::Broken),
@@ -77,9 +93,13 @@ mod tests {
             (Finding::NoBackup, 20, Outcome::Broken),
         ] {
             let result = Check::new("s", "c", "p").broken(finding.clone()).at(20_000);
-            assert_eq!(counted(result, &readings(runnable)).outcome, expected, "{finding:?} {runnable}");
+            assert_eq!(
+                unless_overloaded(result, &readings(runnable), 50_000_000).outcome,
+                expected,
+                "{finding:?} {runnable}"
+            );
         }
         let held = Check::new("s", "c", "p").held(away(3)).at(20_000);
-        assert_eq!(counted(held.clone(), &readings(20)), held);
+        assert_eq!(unless_overloaded(held.clone(), &readings(20), 50_000_000), held);
     }
 }

@@ -43,8 +43,8 @@ impl Processors {
     }
 
     /// The result, or that nothing is known where it exceeds a limit by little and the machine was overloaded just then.
-    pub fn counted(&self, result: CheckResult) -> CheckResult {
-        limits::counted(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner))
+    pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
+        limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
     }
 
     /// Why nothing can be said of these pods of a namespace, which have been unready or restarted since then. `None` where something

@@ -73,6 +73,11 @@ impl Pressure {
         self.slower() >= 5.0
     }
 
+    /// Whether everything took at least fifteen times as long as usual, which no deadline allows for.
+    pub fn explains_any_delay(&self) -> bool {
+        self.slower() >= 15.0
+    }
+
     /// Whether a probe may have had no answer within `timeout` only because its answer had to wait for a processor.
     pub fn explains_timeout(&self, timeout: Duration) -> bool {
         ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()
