@@ -2,40 +2,35 @@
 //! promised among them; no alert may be on while nothing is wrong, and those about lost targets have to reach an Alertmanager when all
 //! are gone. Each has to fire once its cause has lasted as long as promised, which is replayed.
 
+use super::alerts::{is_about_targets, words};
 use super::prometheus::{Prometheus, Settings, Side};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
 use super::{kube_state, waits};
 use crate::workload::guest::Place;
 use crate::workload::{Load, start_load};
-use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Labels;
-use gauntlet_core::contract::policy::{Alert, Monitoring};
+use gauntlet_core::contract::policy::Monitoring;
 use gauntlet_core::contract::workload::ImageSource;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{AlertState, NotObserved};
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::manifests::list;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
-use k8s_openapi::jiff::Timestamp;
 use kube::Api;
 use kube::api::ListParams;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// Targets are asked and rules evaluated every 5 s; policies follow a new pod with a delay.
-const SEEN_WITHIN: Duration = Duration::from_secs(45);
-
-/// An alert that found no Alertmanager yet is sent again after a minute.
-const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
+pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
 
 pub struct MonitoringScrape;
 
@@ -130,13 +125,13 @@ fn place(deployment: Deployment<'_>, monitoring: &Monitoring) -> Place {
     }
 }
 
-struct Judge<'a> {
-    ctx: &'a ScenarioContext,
-    monitoring: &'a Monitoring,
+pub(super) struct Judge<'a> {
+    pub ctx: &'a ScenarioContext,
+    pub monitoring: &'a Monitoring,
 }
 
 impl Judge<'_> {
-    fn check(&self, name: &str, subject: &str) -> Check {
+    pub fn check(&self, name: &str, subject: &str) -> Check {
         let promise = self.monitoring.promise.as_ref().map_or("", |promise| promise.as_str());
         self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::workload(subject))
     }
@@ -195,108 +190,6 @@ impl Judge<'_> {
             }
         }
     }
-
-    /// Those that are on while all is well.
-    async fn silent_alerts(&self, prometheus: &Prometheus<'_>) -> Result<(), Error> {
-        if self.monitoring.alerts.is_empty() {
-            return Ok(());
-        }
-        let get = async |path: &str| prometheus.get(Side::Live, path).await;
-        let asked = async || {
-            last_scrape(&get("targets?state=active").await?).ok_or_else(|| "one has not been asked".to_owned())
-        };
-        let harness = |late: TimedOut<String>| Error::harness(late.to_string());
-        let scraped =
-            self.ctx.poll_until("Prometheus to ask every target", SEEN_WITHIN, asked).await.map_err(harness)?;
-        let evaluated = async || {
-            let rules = get("rules?type=alert").await?;
-            if is_evaluated_after(&rules, scraped) {
-                Ok(rules)
-            } else {
-                Err("they have not seen every target".to_owned())
-            }
-        };
-        let rules =
-            self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(harness)?;
-        let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
-        for alert in &self.monitoring.alerts {
-            self.ctx.record(silence(&self.check(names::ALERT_SILENT, &alert.name), alert, &rules, &metrics));
-        }
-        Ok(())
-    }
-
-    /// Those about lost targets, while there are none.
-    async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
-        for alert in self.monitoring.alerts.iter().filter(|alert| is_about_targets(&alert.expression)) {
-            let check = self.check(names::ALERT_FIRES, &alert.name);
-            let has_answered = AtomicBool::new(false);
-            let look = async || {
-                let delivered = prometheus.delivered().await?;
-                has_answered.store(true, Ordering::Relaxed);
-                is_delivered(&delivered, alert)
-            };
-            let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
-            self.ctx.record(match seen {
-                Ok(()) => check.held(Finding::AsExpected),
-                Err(late) if has_answered.into_inner() => check.broken(late.finding(None)),
-                Err(late) => check.unknown(late.finding(None)),
-            });
-        }
-    }
-}
-
-/// Whether an alert is off, by the `rules` that Prometheus has evaluated and the names of the `metrics` that it has.
-fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value) -> CheckResult {
-    let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
-    let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
-    let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
-    let has_series = |rule: &&Value| {
-        words(&query(rule)).any(|word| metrics.as_array().is_some_and(|all| all.contains(&word.into())))
-    };
-    match own.iter().find(|rule| rule["state"] != "inactive") {
-        Some(rule) => check.broken(Finding::Alert { state: AlertState::On { expression: query(rule) } }),
-        None if own.is_empty() => check.broken(Finding::Alert { state: AlertState::NoRule }),
-        None if own.iter().any(has_series) => check.held(Finding::AsExpected),
-        None => check.not_judged(Finding::not_observed(NotObserved::NoSeries { alert: alert.name.clone() })),
-    }
-}
-
-/// When the last of all targets was asked; `None` while one has not been.
-fn last_scrape(targets: &Value) -> Option<Timestamp> {
-    let asked = |target: &Value| time(&target["lastScrape"]).filter(|_| target["health"] != "unknown");
-    let times: Option<Vec<Timestamp>> = list(targets, "activeTargets").map(asked).collect();
-    Some(times?.into_iter().max().unwrap_or(Timestamp::UNIX_EPOCH))
-}
-
-/// Whether every group of rules was evaluated after that time. Until then alerts are off, or on, for want of series.
-fn is_evaluated_after(rules: &Value, scraped: Timestamp) -> bool {
-    list(rules, "groups").all(|group| time(&group["lastEvaluation"]).is_some_and(|evaluated| evaluated > scraped))
-}
-
-fn time(value: &Value) -> Option<Timestamp> {
-    value.as_str()?.parse().ok()
-}
-
-/// Whether the Alertmanager has the alert with the promised severity, by which it would be routed.
-fn is_delivered(delivered: &Value, alert: &Alert) -> Result<(), String> {
-    let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
-    let own = all.filter(|labels| labels["alertname"] == alert.name.as_str());
-    let severities: Vec<&str> = own.map(|labels| labels["severity"].as_str().unwrap_or("none")).collect();
-    match severities.first() {
-        _ if severities.contains(&alert.severity.as_str()) => Ok(()),
-        Some(other) => Err(format!("its severity is {other}, promised {}", alert.severity)),
-        None => Err(format!("it stays off: {}", alert.expression)),
-    }
-}
-
-/// What may be names of metrics in an expression.
-fn words(expression: &str) -> impl Iterator<Item = &str> {
-    expression.split(|c: char| !(c.is_alphanumeric() || c == '_' || c == ':'))
-}
-
-/// Whether an expression is about targets that answer or not.
-fn is_about_targets(expression: &str) -> bool {
-    words(expression).any(|word| word == "up")
 }
 
 /// Whether a series belongs to a metric: a histogram has several.
@@ -334,7 +227,6 @@ fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BT
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::{Outcome, yaml};
     use serde_json::json;
 
     #[test]
@@ -369,59 +261,8 @@ mod tests {
         assert_eq!(unscraped(&two, "web", &mut BTreeSet::new()).len(), 1, "one of its endpoints never answers");
     }
 
-    fn alert() -> Alert {
-        yaml::parse("system.yaml", "{name: ShopDown, expression: shop_up == 0, severity: critical, for: 5m}").unwrap()
-    }
-
     #[test]
-    fn an_alert_is_silent_only_where_it_has_a_rule_and_series() {
-        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
-        let rule = |name: &str, state: &str| json!({"name": name, "query": "shop_up == 0", "state": state});
-        for (rules, metrics, expected) in [
-            (vec![rule("ShopDown", "inactive"), rule("Other", "firing")], json!(["shop_up"]), Outcome::Held),
-            (vec![rule("ShopDown", "inactive")], json!(["up"]), Outcome::NotJudged),
-            (vec![rule("ShopDown", "inactive"), rule("ShopDown", "firing")], json!([]), Outcome::Broken),
-            (vec![rule("Other", "inactive")], json!(["shop_up"]), Outcome::Broken),
-        ] {
-            let rules = json!({"groups": [{"rules": rules}]});
-            assert_eq!(silence(&check, &alert(), &rules, &metrics).outcome, expected, "{rules} {metrics}");
-        }
-    }
-
-    #[test]
-    fn rules_count_once_they_have_seen_every_target() {
-        let (never, early, late) = ("0001-01-01T00:00:00Z", "2026-01-01T00:00:01.5Z", "2026-01-01T01:00:02+01:00");
-        let target = |health: &str, at: &str| json!({"health": health, "lastScrape": at});
-        assert_eq!(last_scrape(&json!({"activeTargets": [target("up", early), target("unknown", never)]})), None);
-        let scraped = last_scrape(&json!({"activeTargets": [target("down", late), target("up", early)]})).unwrap();
-        for (evaluated, expected) in [(never, false), (early, false), ("2026-01-01T00:00:03Z", true)] {
-            let rules = json!({"groups": [{"lastEvaluation": evaluated}]});
-            assert_eq!(is_evaluated_after(&rules, scraped), expected, "{evaluated}");
-        }
-    }
-
-    #[test]
-    fn an_alert_has_to_arrive_with_its_severity() {
-        let delivered = |name: &str, severity: &str| json!([{"labels": {"alertname": name, "severity": severity}}]);
-        for (delivered, expected) in [
-            (delivered("ShopDown", "critical"), Ok(())),
-            (delivered("ShopDown", "info"), Err("its severity is info, promised critical")),
-            (delivered("Other", "critical"), Err("it stays off: shop_up == 0")),
-        ] {
-            assert_eq!(is_delivered(&delivered, &alert()), expected.map_err(str::to_owned));
-        }
-    }
-
-    #[test]
-    fn alerts_about_targets_are_told_by_their_expression() {
-        for (expression, expected) in [
-            ("sum(up{service=\"web\"}) == 0", true),
-            ("up == 0", true),
-            ("startup_seconds > 3", false),
-            ("kube_pod_up > 3", false),
-        ] {
-            assert_eq!(is_about_targets(expression), expected, "{expression}");
-        }
+    fn a_histogram_has_several_series() {
         assert!(is_of("jobs_seconds_bucket", "jobs_seconds") && !is_of("jobs_seconds_other", "jobs_seconds"));
     }
 }
