@@ -86,6 +86,7 @@ names! {
     REPLACED_ELSEWHERE = "replaced-elsewhere",
     REPLICAS_CURRENT = "replicas-current",
     REPLICAS_IN_SYNC = "replicas-in-sync",
+    REPLICAS_PER_PRIMARY = "replicas-per-primary",
     REPLICATED_WRITES = "replicated-writes",
     REPLICA_TAKEOVER = "replica-takeover",
     REQUESTS_NOT_CUT = "requests-not-cut",

@@ -1,7 +1,8 @@
 //! Broken promises in words: what a person reads of them first, the same in every report.
 
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::check::{detail, summary, title};
+use crate::text::check::{detail, title};
+use crate::text::summary::summary;
 use gauntlet_core::CheckResult;
 
 /// A promise that was broken in a scenario.

@@ -307,7 +307,7 @@ impl ScenarioOutcome {
         let others = self.observations.checks.iter().filter(|result| {
             result.outcome == Outcome::Unknown && matches!(result.finding, Finding::NotStarted { .. })
         });
-        others.filter_map(text::check::summary).map(|why| format!("not up either: {why}"))
+        others.filter_map(text::summary::summary).map(|why| format!("not up either: {why}"))
     }
 
     /// Failures that are accepted, each with the reason.

@@ -1,84 +1,134 @@
-//! Whether the replicas of a Redis Cluster copy their primaries. Without that it is not in its steady state, although its pods may be ready.
+//! Whether every primary of a Redis Cluster has its replicas, and these copy it. Without that it is not in its steady state, although its
+//! pods may be ready.
 
 use super::live::Members;
 use super::topology::{Node, Topology};
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, names};
+use gauntlet_core::{Error, Finding, Situation, Subject, names};
 use gauntlet_engine::ScenarioContext;
-use std::sync::{Mutex, PoisonError};
+use std::fmt;
 use std::time::Duration;
 
-/// Whether they do, in every Redis Cluster that promises to survive the loss of a primary and can be asked. Where they do not, that
-/// promise is recorded as broken, and as unknown where nobody tells.
+/// Longer than a first copy of little data takes.
+const WITHIN: Duration = Duration::from_secs(30);
+
+/// Whether the replicas are in sync, in every Redis Cluster that promises to survive the loss of a primary and can be asked. That promise
+/// is recorded as broken where they are not or a primary has too few, and as unknown where nobody tells.
 ///
 /// # Errors
 /// Such a store has no workload.
 pub async fn check(ctx: &ScenarioContext) -> Result<bool, Error> {
     let deployment = ctx.deployment();
-    let clusters = deployment.stores().filter(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
-    let clusters: Vec<_> = clusters.filter(|store| !store.cli.is_empty()).collect();
-    let mut all_do = true;
-    for store in clusters {
+    let mut are_in_sync = true;
+    for store in deployment.stores().filter(|store| !store.cli.is_empty()) {
+        let StoreKind::RedisCluster { replicas_per_primary, .. } = store.kind else { continue };
         let Some(objective) = deployment.failover(&store.name.value) else { continue };
-        let check = ctx.check(names::REPLICAS_IN_SYNC, objective.promise.as_str()).when(Situation::NoFault);
-        if let Some(result) = out_of_sync(ctx, &check, &Members::of(ctx, store)?).await {
-            ctx.record(result);
-            all_do = false;
-        }
-    }
-    Ok(all_do)
-}
-
-/// Waits until every replica copies its primary; a result where that is not seen. One that does not has nothing to take over with, and
-/// pods count as ready all the same where their probe only asks for an answer.
-async fn out_of_sync(ctx: &ScenarioContext, check: &Check, members: &Members<'_>) -> Option<CheckResult> {
-    /// Longer than a first copy of little data takes.
-    const WITHIN: Duration = Duration::from_secs(30);
-    let hidden = Mutex::new(None);
-    let look = async || {
-        let pods = replicas(&members.views(None).await, |node| members.pod_of(node));
-        *hidden.lock().unwrap_or_else(PoisonError::into_inner) = pods.as_ref().err().cloned();
-        for pod in pods.map_err(|_| "it is not known which pods are replicas".to_owned())? {
-            if let Some(why) = members.not_in_sync(&pod).await {
-                return Err(why);
+        let members = Members::of(ctx, store)?;
+        let look = async || look(&members, replicas_per_primary).await;
+        let Err(late) = ctx.poll_until("every replica to copy its primary", WITHIN, look).await else { continue };
+        let check = |name| ctx.check(name, objective.promise.as_str()).when(Situation::NoFault);
+        are_in_sync &= matches!(late.last_seen, Problem::TooFew { .. });
+        ctx.record(match &late.last_seen {
+            Problem::Hidden(reason) => check(names::REPLICAS_IN_SYNC).unknown(Finding::not_observed(reason.clone())),
+            Problem::Behind(_) => check(names::REPLICAS_IN_SYNC).broken(late.finding(None)),
+            Problem::TooFew { primary, replicas } => {
+                let finding =
+                    Finding::Value { expected: replicas_per_primary.to_string(), found: replicas.to_string() };
+                check(names::REPLICAS_PER_PRIMARY).about(Subject::pod(primary)).broken(finding)
             }
-        }
-        Ok(())
-    };
-    let late = ctx.poll_until("every replica to copy its primary", WITHIN, look).await.err()?;
-    Some(match hidden.into_inner().unwrap_or_else(PoisonError::into_inner) {
-        Some(reason) => check.unknown(Finding::not_observed(reason)),
-        None => check.broken(late.finding(None)),
-    })
-}
-
-/// The pods that are replicas. Nodes without a pod may be left of pods that were replaced, so it is enough that some have one.
-fn replicas(views: &[Topology], pod_of: impl Fn(&Node) -> Option<String>) -> Result<Vec<String>, NotObserved> {
-    let view = views.first().ok_or(NotObserved::NoMemberAnswered)?;
-    let replicas: Vec<&Node> = view.nodes.iter().filter(|node| !node.is_primary).collect();
-    let pods: Vec<String> = replicas.iter().filter_map(|node| pod_of(node)).collect();
-    if pods.is_empty() && !replicas.is_empty() {
-        return Err(NotObserved::UnknownReplicas {
-            addresses: replicas.iter().map(|node| node.address.clone()).collect(),
         });
     }
-    Ok(pods)
+    Ok(are_in_sync)
+}
+
+/// Why a primary may have nobody to take its place.
+#[derive(Debug, PartialEq)]
+enum Problem {
+    Hidden(NotObserved),
+    /// What a replica says that does not copy its primary. Its pod counts as ready all the same where the probe only asks for an answer.
+    Behind(String),
+    TooFew {
+        primary: String,
+        replicas: usize,
+    },
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Hidden(_) => f.write_str("it is not known which pods are replicas"),
+            Self::Behind(why) => f.write_str(why),
+            Self::TooFew { primary, replicas } => write!(f, "{primary} has {replicas} replicas"),
+        }
+    }
+}
+
+async fn look(members: &Members<'_>, per_primary: u32) -> Result<(), Problem> {
+    let views = members.views(None).await;
+    let view = views.first().ok_or(Problem::Hidden(NotObserved::NoMemberAnswered))?;
+    for pod in replicas(view, |node| members.pod_of(node))? {
+        if let Some(why) = members.not_in_sync(&pod).await {
+            return Err(Problem::Behind(why));
+        }
+    }
+    has_enough(view, per_primary, |node| members.pod_of(node))
+}
+
+/// The pods that are replicas. Failing nodes without a pod are left of pods that were replaced.
+fn replicas(view: &Topology, pod_of: impl Fn(&Node) -> Option<String>) -> Result<Vec<String>, Problem> {
+    let replicas = || view.nodes.iter().filter(|node| !node.is_primary);
+    let unknown = replicas().filter(|node| !node.is_failing && pod_of(node).is_none());
+    let addresses: Vec<String> = unknown.map(|node| node.address.clone()).collect();
+    match addresses.is_empty() {
+        true => Ok(replicas().filter_map(&pod_of).collect()),
+        false => Err(Problem::Hidden(NotObserved::UnknownReplicas { addresses })),
+    }
+}
+
+fn has_enough(view: &Topology, per_primary: u32, pod_of: impl Fn(&Node) -> Option<String>) -> Result<(), Problem> {
+    for primary in view.primaries() {
+        let is_its = |node: &&Node| !node.is_failing && node.primary.as_ref() == Some(&primary.id);
+        let replicas = view.nodes.iter().filter(is_its).count();
+        if replicas < per_primary as usize {
+            return Err(Problem::TooFew { primary: pod_of(primary).unwrap_or(primary.address.clone()), replicas });
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Two primaries, `a` and `b`, and these replicas by their flags and their primary. Their addresses are `1`, `2`, ….
+    fn view(replicas: &[(&str, &str)]) -> Topology {
+        let mut lines =
+            "a a:6379@1 master - 0 0 1 connected 0-9\nb b:6379@1 master - 0 0 1 connected 10-16383\n".to_owned();
+        for (number, (flags, primary)) in (1..).zip(replicas) {
+            lines += &format!("r{number} {number}:6379@1 {flags} {primary} 0 0 1 connected\n");
+        }
+        Topology::parse(&lines).unwrap()
+    }
+
     #[test]
     fn replicas_that_cannot_be_asked_are_not_taken_to_be_in_sync() {
-        let nodes = "a 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-16383\nb 10.0.0.2:6379@16379 slave a 0 0 1 connected\n";
-        let views = [Topology::parse(nodes).unwrap()];
-        assert_eq!(replicas(&views, |node| Some(node.address.clone())), Ok(vec!["10.0.0.2".to_owned()]));
-        assert_eq!(
-            replicas(&views, |_| None),
-            Err(NotObserved::UnknownReplicas { addresses: vec!["10.0.0.2".to_owned()] })
-        );
-        assert_eq!(replicas(&[], |_| None), Err(NotObserved::NoMemberAnswered));
+        let only_first = |node: &Node| (node.address == "1").then(|| "pod".to_owned());
+        let hidden = Problem::Hidden(NotObserved::UnknownReplicas { addresses: vec!["2".to_owned()] });
+        assert_eq!(replicas(&view(&[("slave", "a"), ("slave", "b")]), only_first), Err(hidden));
+        assert_eq!(replicas(&view(&[("slave", "a"), ("slave,fail", "b")]), only_first), Ok(vec!["pod".to_owned()]));
+    }
+
+    #[test]
+    fn every_primary_needs_replicas_of_its_own_that_are_alive() {
+        let too_few = || Err(Problem::TooFew { primary: "b".to_owned(), replicas: 0 });
+        for (replicas, per_primary, expected) in [
+            (&[("slave", "a"), ("slave", "b")][..], 1, Ok(())),
+            (&[("slave", "a"), ("slave", "a")], 1, too_few()),
+            (&[("slave", "a"), ("slave,fail", "b")], 1, too_few()),
+            (&[], 0, Ok(())),
+        ] {
+            assert_eq!(has_enough(&view(replicas), per_primary, |_| None), expected, "{replicas:?}");
+        }
     }
 }

@@ -4,7 +4,7 @@ use super::document::Citation;
 use super::view::anchor;
 use crate::broken::{self, Broken};
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::text::check::summary;
+use crate::text::summary::summary;
 use crate::text::verdict::reasons;
 use crate::text::words::{sentence, shortened};
 use crate::timeline::offset;

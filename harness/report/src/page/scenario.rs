@@ -215,7 +215,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
             word,
             mark: run.word(result),
             name: text::check::title(result),
-            summary: text::check::summary(result),
+            summary: text::summary::summary(result),
             detail: std::iter::once(text::check::detail(result))
                 .chain(run.why_accepted(result))
                 .collect::<Vec<String>>()

@@ -1,15 +1,13 @@
-//! Titles of checks, what they saw with numbers, and what is broken in one sentence for people who know neither the check
-//! nor the scenario.
+//! Titles of checks, and what they saw with numbers.
 
-use super::anomaly::{self, examples, of_all, shortfalls};
+use super::anomaly::{self, examples, shortfalls};
 use super::ingress::{self, ingress_mistake, ingress_mistakes};
 use super::jobs;
 use super::mistake::{by_object, limited_use, mistake, silent_routes};
 use super::not_observed::{not_observed, overloaded};
-use super::words::{count, group, is, list, milliseconds, number, plural, seconds, seconds_beside, was};
+use super::words::{count, is, list, milliseconds, number, plural, seconds, seconds_beside};
 use super::{backup, matrix, startup};
 use gauntlet_core::checkers::Anomalies;
-use gauntlet_core::contract::network::Expected;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::{AlertState, Allowed, Finding, NameNotCovered, PropertyDifference};
 use gauntlet_core::matrix::Cell;
@@ -42,7 +40,7 @@ pub fn title(result: &CheckResult) -> String {
     }
 }
 
-fn expected(check: &Check) -> String {
+pub(super) fn expected(check: &Check) -> String {
     let of = subject(check);
     let (during, after) = (check.situation.as_ref().map(during), check.situation.as_ref().map(after));
     let during = |text: &str| format!("{text}{}", during.as_ref().map_or(String::new(), |when| format!(" {when}")));
@@ -124,6 +122,7 @@ fn expected(check: &Check) -> String {
         names::REPLICATED_WRITES => format!("writes to {of} that a replica acknowledged are not lost"),
         names::REPLICA_TAKEOVER => "a replica takes over from the lost primary".to_owned(),
         names::REPLICAS_IN_SYNC => "every replica copies its primary".to_owned(),
+        names::REPLICAS_PER_PRIMARY => "every primary has as many replicas as promised".to_owned(),
         names::RESTORE_WORKS => after("the documented restore works"),
         names::REVISIONS_KEPT => format!("every member of {of} has each write in its revision"),
         names::ROLLBACK_POSSIBLE => format!("a bad release of {of} can be rolled back"),
@@ -164,7 +163,7 @@ fn expected(check: &Check) -> String {
     }
 }
 
-fn subject(check: &Check) -> &str {
+pub(super) fn subject(check: &Check) -> &str {
     match &check.subject {
         Some(Subject::Publishers) => "the publishers",
         Some(Subject::Consumer) => "the consumer",
@@ -181,7 +180,7 @@ fn who(subject: Option<&Subject>) -> String {
     }
 }
 
-fn during(situation: &Situation) -> String {
+pub(super) fn during(situation: &Situation) -> String {
     match situation {
         Situation::PodDown(pod) => format!("while {pod} is down"),
         Situation::PeerDown => "while a peer is down".to_owned(),
@@ -214,7 +213,7 @@ fn during(situation: &Situation) -> String {
     }
 }
 
-fn after(situation: &Situation) -> String {
+pub(super) fn after(situation: &Situation) -> String {
     match situation {
         Situation::PodDown(pod) => format!("after the loss of {pod}"),
         Situation::PeerDown => "after the loss of a peer".to_owned(),
@@ -442,11 +441,11 @@ pub(super) fn lasting(us: u64) -> HumanDuration {
     HumanDuration(Duration::from_micros(us))
 }
 
-fn refusals(messages: &BTreeMap<String, String>) -> Vec<String> {
+pub(super) fn refusals(messages: &BTreeMap<String, String>) -> Vec<String> {
     messages.iter().map(|(object, message)| format!("{object}: {message}")).collect()
 }
 
-fn names_not_covered(certificates: &[NameNotCovered]) -> String {
+pub(super) fn names_not_covered(certificates: &[NameNotCovered]) -> String {
     let certificates = certificates.iter().map(|NameNotCovered { server, name, covers }| {
         let covers = if covers.is_empty() { "no name".to_owned() } else { list(covers) };
         format!("the certificate of {server} does not cover {name}; it covers {covers}")
@@ -455,7 +454,7 @@ fn names_not_covered(certificates: &[NameNotCovered]) -> String {
 }
 
 /// What is not as promised, or what was compared.
-fn conformance(properties: &[String], differences: &[PropertyDifference]) -> String {
+pub(super) fn conformance(properties: &[String], differences: &[PropertyDifference]) -> String {
     if differences.is_empty() {
         return list(properties);
     }
@@ -487,274 +486,6 @@ fn connection(cell: &Cell) -> String {
     let policies = matrix::policies(cell).join("; ");
     let policies = if policies.is_empty() { policies } else { format!(" ({policies})") };
     format!("{} {port}: expected {expected}, seen {seen}: {finding}{policies}", cell.to)
-}
-
-/// What is broken, in one plain sentence: who, how many of how many, within what time, and what is allowed. Nothing where
-/// the promise says it best.
-pub fn summary(result: &CheckResult) -> Option<String> {
-    // What keeps a workload from starting is told also where it might still have passed.
-    let may_pass = result.outcome == Outcome::Unknown && matches!(result.finding, Finding::NotStarted { .. });
-    if result.seen_outcome() != Outcome::Broken && !may_pass {
-        return None;
-    }
-    let (check, of) = (&result.check, subject(&result.check));
-    Some(match (check.id.name(), &result.finding) {
-        (_, Finding::Recorded { summary, .. }) => return summary.clone(),
-        (_, Finding::StaleAddress { client, name, us, stale_us, limit_us }) => format!(
-            "DNS lacked the new address of {name} for {} after its pod was ready again, so that clients did not reach {client} for {}; {} are allowed",
-            seconds(*stale_us),
-            seconds_beside(*us, *limit_us),
-            seconds(*limit_us)
-        ),
-        (_, Finding::CutRequests { .. }) => format!("pods of {of} ended in the middle of requests: {}", detail(result)),
-        (_, Finding::Evictions { granted, allowed, other_pods, .. }) if granted > allowed && !other_pods.is_empty() => {
-            let others = list(other_pods);
-            format!(
-                "{granted} pods of {of} were evicted at once, since its budget also counts pods of others: {others}"
-            )
-        }
-        (_, Finding::Unavailable { client, group: concerned, us, limit_us }) => {
-            let whose = concerned.as_ref().map_or(String::new(), |name| format!(" ({})", group(name)));
-            let (took, allowed) = (seconds_beside(*us, *limit_us), seconds(*limit_us));
-            format!("{client} did not serve its clients for {took}{whose}; {allowed} are allowed")
-        }
-        (name, Finding::Losses { lost, acknowledged, allowed, .. }) => {
-            let by = if name == names::REPLICATED_WRITES { "a replica" } else { "it" };
-            let (lost_text, all, were) = (count(*lost), count(*acknowledged), was(*lost));
-            let allowed = match allowed {
-                Allowed::Count(allowed) => format!("{allowed} may be"),
-                Allowed::Percent(allowed) => format!("{} % may be", number(*allowed)),
-            };
-            format!("{lost_text} of {all} writes to {of} that {by} had acknowledged {were} lost; {allowed}")
-        }
-        (_, Finding::FailedRequests { failed, of: all, limit_percent }) => {
-            let (failed, all, allowed) = (count(*failed), count(*all), number(*limit_percent));
-            format!("{failed} of {all} requests to {of} failed{}; {allowed} % may", when(check))
-        }
-        (_, Finding::Latency { p99_us, limit_us, .. }) => {
-            let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
-            format!("99 % of the requests to {of} took up to {took}{}; {allowed} are allowed", when(check))
-        }
-        (_, Finding::WithoutPods { us }) => format!("for {} no pod of {of} was ready{}", seconds(*us), when(check)),
-        (names::NO_UNKNOWN_VALUES, Finding::History { anomalies, .. }) => {
-            format!("{of} holds {} that no client wrote", plural(anomalies.total() as usize, "value"))
-        }
-        (name, Finding::History { acknowledged, anomalies }) => {
-            let things = match name {
-                names::JOBS_END_ONCE => "accepted jobs".to_owned(),
-                names::READS_CURRENT | names::TRANSACTIONS_WHOLE => format!("reads of {of}"),
-                names::REVISIONS_KEPT => format!("writes that {of} had acknowledged"),
-                names::CONSUMER_RESUMES => format!("messages that a consumer of {of} had acknowledged"),
-                _ => format!("messages that {of} had acknowledged"),
-            };
-            of_all(*acknowledged, &things, anomalies)
-        }
-        (names::NOTHING_ACKNOWLEDGED, Finding::Refusals { acknowledged, .. }) => {
-            let publishes = if *acknowledged == 1 { "publish" } else { "publishes" };
-            let (number, were) = (count(*acknowledged), was(*acknowledged));
-            format!("{number} {publishes} {were} acknowledged{}; none may be", when(check))
-        }
-        (_, Finding::Refusals { slowest_us, limit_us, .. }) => {
-            let (slowest, allowed) = (seconds(*slowest_us), seconds(*limit_us));
-            format!("it took {slowest} to refuse a publish{}; {allowed} are allowed", when(check))
-        }
-        (name, Finding::MustFail { succeeded, of: all }) => {
-            let requests = if name == names::READS_NEED_QUORUM { "linearizable reads" } else { "writes" };
-            let (succeeded, all) = (count(*succeeded), count(*all));
-            format!("{succeeded} of {all} {requests} of {of} succeeded{}; none may", when(check))
-        }
-        (names::EVICTION_GRANTED, Finding::Evictions { granted: 0, allowed, replicas, .. }) => {
-            format!("no pod of {of} could be evicted while all {replicas} were ready; its budget allows {allowed}")
-        }
-        (names::EVICTION_GRANTED, Finding::Evictions { granted, allowed, replicas, within_us, .. }) => {
-            let within = seconds(*within_us);
-            format!("{granted} of {replicas} pods of {of} were evicted within {within}; its budget allows {allowed}")
-        }
-        (_, Finding::Evictions { granted, allowed, .. }) => {
-            format!(
-                "{granted} pods of {of} were evicted at once and no eviction was refused; its budget allows {allowed}"
-            )
-        }
-        (names::SERVICE_ANSWERS, Finding::Message { text }) => format!("the Service {of} does not answer: {text}"),
-        (names::SERVICE_ANSWERS, Finding::NoAnswer { url, message }) => {
-            format!("the Service {of} does not answer: {url}: {message}")
-        }
-        (names::EVICTED_PODS_RETURN, Finding::Message { text }) => {
-            format!("not all pods of {of} were ready again after the evictions: {text}")
-        }
-        (_, Finding::Members { ready, of: all, quorum, during, after_us, .. }) => {
-            let (few, enough) = (u64::from(*ready), u64::from(*quorum));
-            let text = format!("only {ready} of {all} {of} {} ready; {quorum} {} a quorum", was(few), is(enough));
-            match during {
-                Some(Situation::NodeDrained(node)) => format!("{} into the drain of {node} {text}", seconds(*after_us)),
-                Some(Situation::PodsEvicted(pods)) => {
-                    format!("{} into the evictions of {pods} {text}", seconds(*after_us))
-                }
-                _ => text,
-            }
-        }
-        (names::SCALES_IN, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("the autoscaler of {of} had not removed all pods above its minimum {time} after the load{seen}")
-        }
-        (names::SCALES_IN, finding) => {
-            format!("the autoscaler of {of} does not remove pods as it should: {}", self::finding(finding))
-        }
-        (names::SCALES_OUT, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("the autoscaler of {of} had not added as many pods as it may after {time} under load{seen}")
-        }
-        (names::SCALES_OUT, finding) => format!("the autoscaler of {of} adds no pods: {}", self::finding(finding)),
-        (names::MAXIMUM_STARTS, Finding::TimedOut { last_seen, .. }) => {
-            format!("{of} cannot have as many pods as its autoscaler may add{}", seen(last_seen.as_ref()))
-        }
-        (names::SYMPTOM_SHOWS, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("the documented cause of `{of}` had not produced it after {time}{seen}")
-        }
-        (names::SYMPTOM_GOES, finding) => {
-            format!("the symptom `{of}` did not go when its cause was corrected: {}", self::finding(finding))
-        }
-        (names::DRAIN_COMPLETES, Finding::TimedOut { after_us, last_seen, .. }) => {
-            format!("{of} was not empty {} after its drain had begun{}", seconds(*after_us), seen(last_seen.as_ref()))
-        }
-        (names::STEADY_STATE, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
-            let time = seconds(*after_us);
-            format!("the system was not in its steady state {time}{after}{}", seen(last_seen.as_ref()))
-        }
-        (names::REPLACED_ELSEWHERE, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("other nodes had not taken over all pods {time} after they were given up{seen}")
-        }
-        (names::NONE_LEFT_OVER, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
-            format!("pods that were given up had not ended {}{after}{}", seconds(*after_us), seen(last_seen.as_ref()))
-        }
-        (names::SPREAD_OVER_ZONES, finding) => {
-            format!("{of} asks to be spread over zones, and {}", self::finding(finding))
-        }
-        (names::ONE_PRIMARY, Finding::Primaries { members }) => {
-            format!("{of} had several primaries at the same time, which take different writes: {}", list(members))
-        }
-        (names::COMMITS_CONFIRMED, finding @ Finding::Confirmations { .. }) => {
-            format!("a lost primary of {of} may take acknowledged writes with it: {}", self::finding(finding))
-        }
-        (names::REPLICA_TAKEOVER, Finding::Took { us, limit_us }) => {
-            let allowed = limit_us.map_or(String::new(), |limit| format!("; {} are allowed", seconds(limit)));
-            format!("a replica took over from {of} only after {}{allowed}", seconds(*us))
-        }
-        (names::REPLICA_TAKEOVER, Finding::TimedOut { after_us, limit_us, .. }) => {
-            let allowed = limit_us.map_or(String::new(), |limit| format!("; {} are allowed", seconds(limit)));
-            format!("no replica took over from {of} within {}{allowed}", seconds(*after_us))
-        }
-        (names::PRIMARY_REJOINS, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let time = seconds(*after_us);
-            format!("{of} was no replica in sync {time} after it could start again{}", seen(last_seen.as_ref()))
-        }
-        (names::REPLICAS_CURRENT, Finding::TimedOut { after_us, last_seen, .. }) => {
-            let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
-            let time = seconds(*after_us);
-            format!("not every replica of every stream was current {time}{after}{}", seen(last_seen.as_ref()))
-        }
-        (names::SLOTS_SERVED, Finding::Majority { agree, of: all }) => {
-            format!("{agree} of {all} nodes saw every slot served without {of}; most of them have to")
-        }
-        (names::CONFINEMENT, Finding::Conformance { properties, differences }) => {
-            format!("processes of {of} run with other rights than promised: {}", conformance(properties, differences))
-        }
-        (names::PERMISSIONS, Finding::Conformance { properties, differences }) => {
-            format!("{of} may do other things than promised: {}", conformance(properties, differences))
-        }
-        (names::VOLUMES_CLOSED | names::VOLUMES_RETAINED | names::VOLUMES_SHARED, finding) => {
-            format!("it is not so that {}: {}", expected(check), self::finding(finding))
-        }
-        (_, Finding::NamesNotCovered { certificates }) => names_not_covered(certificates),
-        (names::MUTUAL_TLS | names::EXPIRED_CERTIFICATE_REFUSED, Finding::Conformance { properties, differences }) => {
-            format!("{of} does not keep to mutual TLS: {}", conformance(properties, differences))
-        }
-        (names::TOKENS_REQUIRED, Finding::Conformance { properties, differences }) => {
-            format!("{of} does not check tokens as promised: {}", conformance(properties, differences))
-        }
-        (_, Finding::Conformance { properties, differences }) => {
-            format!("{of} is not deployed as promised: {}", conformance(properties, differences))
-        }
-        (_, Finding::Mistakes { messages }) => refusals(messages).join("; "),
-        (_, Finding::InManifests { mistakes }) => by_object(mistakes).join("; "),
-        (_, Finding::IngressMistakes { mistakes }) => ingress_mistakes(mistakes).join("; "),
-        (_, Finding::SilentRoutes { mistakes, last_seen }) => silent_routes(mistakes, last_seen).join("; "),
-        (_, Finding::NotAccepted { messages }) => format!("the API refused {}", refusals(messages).join("; ")),
-        (names::JOB_ENDS, Finding::NotStarted { cause, log, .. }) => startup::summary_of_job(of, cause, log),
-        (_, Finding::NotStarted { cause, log, .. }) => startup::summary(of, cause, log),
-        (_, Finding::Restarts { .. }) => format!("{}, though no fault was injected there", detail(result)),
-        (_, Finding::StreamReplicas { .. }) => detail(result),
-        (names::REACHABILITY, Finding::Reachability { unexpected, more, .. }) => {
-            return unexpected.first().map(|first| reached(first, unexpected.len() - 1 + *more as usize));
-        }
-        (names::BACKUP_JOB, Finding::TimedOut { after_us, .. }) => {
-            format!("the backup of {of} had not ended after {}", seconds(*after_us))
-        }
-        (names::BACKUP_JOB, finding) => format!("the backup of {of} failed: {}", self::finding(finding)),
-        (names::BACKUP_FILES, _) => format!("the backup of {of} left no complete set of files: {}", detail(result)),
-        (names::BACKUP_TAKEN, finding) => format!("{of} cannot be backed up: {}", self::finding(finding)),
-        (names::LOG_ARCHIVED, finding) => {
-            format!("the write-ahead log of {of} is not archived: {}", self::finding(finding))
-        }
-        (names::BACKUP_RESTORES, finding) => {
-            format!("{of} was not restored from a backup that reported success: {}", self::finding(finding))
-        }
-        (names::EMPTY_BACKUP_REFUSED, _) => format!("a restore of {of} reported success from an empty file"),
-        (names::CORRUPTED_BACKUP_REFUSED, _) => format!("a restore of {of} reported success from a corrupted file"),
-        (names::COMPLETE_BACKUP_RESTORES, finding @ Finding::RestoreFailed { .. }) => {
-            let taken = format!("a backup of {of} that was taken{}", when(check));
-            format!("{taken} reported success and was not restored: {}", self::finding(finding))
-        }
-        (names::RESTORE_WORKS, finding) => {
-            let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
-            format!("the documented restore of {of} failed{after}: {}", self::finding(finding))
-        }
-        (names::DATA_MIGRATED, finding) => {
-            format!("the new {of} is not as the old one was: {}", self::finding(finding))
-        }
-        (names::MIGRATION_WORKS, finding) => format!("the migration failed: {}", self::finding(finding)),
-        (names::COMMAND_WORKS | names::OVERLAY_BUILDS, finding) => {
-            format!("the documented command `{of}` fails: {}", self::finding(finding))
-        }
-        (names::PROCEDURE_WORKS, finding) => {
-            format!("the procedure `{of}` does not do what it says: {}", self::finding(finding))
-        }
-        (_, Finding::Dataset(comparison)) => backup::not_restored(comparison, of),
-        (names::INCOMPLETE_BACKUP_REPORTED, finding) => {
-            let why = self::finding(finding);
-            format!("a backup of {of} could not save everything{}, and still {why}", when(check))
-        }
-        (names::TRUNCATED_BACKUP_REFUSED, finding) => {
-            format!("a restore of {of} reported success without all of its backup: {}", self::finding(finding))
-        }
-        (_, Finding::Value { .. }) => {
-            format!("of the backup of {of} it is not so that {}: {}", title(result), detail(result))
-        }
-        _ => return None,
-    })
-}
-
-fn when(check: &Check) -> String {
-    check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", during(situation)))
-}
-
-fn seen(last_seen: Option<&String>) -> String {
-    last_seen.map_or(String::new(), |seen| format!(": {seen}"))
-}
-
-fn reached(first: &Cell, others: usize) -> String {
-    let (from, to, port) = (&first.from, &first.to, matrix::port(first));
-    let more = if others > 0 { format!("; {others} more of its connections went wrong") } else { String::new() };
-    match first.expected {
-        Expected::Allowed(_) => format!("{from} got no answer from {to} on {port}, which a rule allows{more}"),
-        Expected::Denied(_) | Expected::Open(_) => {
-            format!("{from} reached {to} on {port}, which no rule allows{more}")
-        }
-    }
 }
 
 /// What happened at the moment at which the promise was broken.

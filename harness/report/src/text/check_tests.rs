@@ -1,6 +1,7 @@
 //! What people read of results.
 
 use super::*;
+use crate::text::summary::summary;
 use gauntlet_core::checkers::{Anomaly, Shortfall};
 use gauntlet_core::finding::{NotObserved, NotSaved};
 use gauntlet_core::history::OperationGroup;

@@ -1,7 +1,8 @@
 //! The sentences of all reports. Results, verdicts and metrics are data with ids; what people read of them is written here
 //! and nowhere else, and nothing reads it back.
 //!
-//! - [`check`]: titles of checks, what they saw, and what is broken in one sentence
+//! - [`check`]: titles of checks, and what they saw
+//! - [`summary`]: what is broken, in one sentence
 //! - [`verdict`]: why a scenario has its verdict; proofs and controls
 //! - [`anomaly`]: what client histories hold that must not be, and what they lack
 //! - [`metric`]: names of metrics
@@ -26,6 +27,7 @@ pub mod mistake;
 pub mod not_observed;
 pub mod promise;
 pub mod startup;
+pub mod summary;
 pub mod verdict;
 pub mod volume;
 pub mod words;
