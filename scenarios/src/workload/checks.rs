@@ -6,7 +6,7 @@ use super::environment::CONSUMER;
 use super::fleet::Histories;
 use super::now_us;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, latency};
+use gauntlet_core::checkers::{Shortfall, TimeWindow, availability, jobs::not_done, jobs::refusal, latency};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{
     self, Consumer, Jobs, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions, Service, Transactions,
@@ -103,12 +103,16 @@ pub fn jobs(
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
 }
 
-/// Records jobs that were not done as promised although nothing was wrong. Elsewhere any end will do, so that a system which refuses
+/// Checks that jobs were accepted and done as promised while nothing was wrong. Elsewhere any end will do, so that a system which refuses
 /// every job would lose none.
 pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.of(&pipeline.name.value) else { continue };
-        let Some(finding) = not_done(history, &pipeline.done_state, pipeline.done_within.0) else { continue };
+        let url = pipeline.submit_url.clone();
+        let refused = refusal(history).map(|answer| Finding::NoAnswer { url, message: answer.to_owned() });
+        let Some(finding) = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0)) else {
+            continue;
+        };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(names::JOBS_DONE, promise).when(Situation::NoFault);
         ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));

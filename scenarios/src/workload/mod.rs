@@ -65,7 +65,8 @@ async fn start_parts<'a>(
 ) -> Result<(Control, Fleet<'a>), Error> {
     let control = run_control(ctx, control, load).await?;
     let fleet = Fleet::start(ctx, fault, load).await?;
-    if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
+    // A control that is not clean says itself what is wrong, which an error would hide.
+    if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? && control.is_clean() {
         return Err(Error::harness("the clients do not get to work before the fault"));
     }
     Ok((control, fleet))

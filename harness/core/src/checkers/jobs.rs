@@ -59,6 +59,13 @@ pub fn check(history: &History, needed: u64) -> Report {
     report
 }
 
+/// What the last job was told, where none was accepted and it is certain of each that it was not.
+pub fn refusal(history: &History) -> Option<&str> {
+    let ended = || history.attempts.iter().filter(|attempt| attempt.completed.is_some());
+    let are_all_refused = ended().all(|attempt| attempt.outcome.is_without_effect());
+    ended().next_back().filter(|_| are_all_refused)?.error.as_deref()
+}
+
 /// Accepted jobs that have ended in another state than `done`, or later than `within` after their acceptance; `None` where there are
 /// none. The time is known of systems that tell of their runs. Jobs that have not ended are found by [`check`].
 pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {

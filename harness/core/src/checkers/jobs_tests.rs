@@ -90,3 +90,21 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
         assert_eq!(not_done(&history, "succeeded", Duration::from_secs(30)), expected, "{took_s:?}");
     }
 }
+
+#[test]
+fn a_refusal_counts_only_where_every_job_was_refused() {
+    use Outcome::{Failed, Ok, Unknown};
+    for (outcomes, expected) in
+        [(&[Failed, Failed][..], Some("403")), (&[Ok, Failed], None), (&[Unknown, Failed], None), (&[], None)]
+    {
+        let attempt = |outcome: &Outcome| crate::history::Attempt {
+            error: Some("403".to_owned()),
+            ..submit("n", "", 0, *outcome)
+        };
+        assert_eq!(
+            refusal(&history(outcomes.iter().map(attempt).collect(), vec![], Dump::Jobs)),
+            expected,
+            "{outcomes:?}"
+        );
+    }
+}
