@@ -90,7 +90,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         ctx.phase(Phase::Control);
         let filled = kept.fill(self.number).await?;
         ctx.note(format!("known data: {filled}"));
-        let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(20)).await?;
+        let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(50)).await?;
         if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
             return Err(Error::harness("the clients do not get to work before the backup"));
         }

@@ -64,7 +64,7 @@ impl Scenario for Failover {
         let budget = objective.budget.for_node_timeout(members.node_timeout(&victim.pod).await?);
         ctx.note(format!("victim: {} (node {}), budget {}", victim.pod, victim.node.id, HumanDuration(budget)));
         let check = ctx.check(names::REPLICA_TAKEOVER, objective.promise.as_str()).about(Subject::pod(&victim.pod));
-        let (control, fleet) = start_load(ctx, Load::every_ms(20)).await?;
+        let (control, fleet) = start_load(ctx, Load::every_ms(50)).await?;
 
         let began_us = now_us();
         let fault = HoldContainer::new(&members.workload.namespace.value, &victim.pod, members.container());
