@@ -29,6 +29,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
+use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 /// Where a scenario runs by default: on the first of these to which it applies, or else on the first of all others. Scenarios that need
@@ -69,10 +70,10 @@ fn main() -> std::process::ExitCode {
     let mut arguments = Arguments::from_args();
     let asked_for_all = arguments.include_ignored || arguments.ignored;
     let is_filtered = arguments.filter.is_some();
-    // Only one of the systems has stores that clients keep busy, and beside it there is room for others, which mostly wait. Of its
-    // mutants, and of its scenarios where each is a run of its own, there are many.
+    // Only one of the systems has stores that clients keep busy, and the others mostly wait. Of its mutants, and of its scenarios where
+    // each is a run of its own, there are many.
     let further = usize::from(!asked_for_all && !is_filtered);
-    arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
+    let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
     let unable = prepare().err().map(|trouble| trouble.to_string());
     if let Some(reason) = &unable {
         eprintln!("SKIPPED: no scenario can run on this machine: {reason}");
@@ -87,7 +88,7 @@ fn main() -> std::process::ExitCode {
         );
     }
     let runs_by_default = |trial: &Trial| unable.is_none() && is_part_of_every_run(trial.name(), is_filtered);
-    let trials = systems_as_a_whole().into_iter().chain(trials()).map(|trial| {
+    let trials = systems_as_a_whole(threads).into_iter().chain(trials()).map(|trial| {
         let ignored = !runs_by_default(&trial);
         trial.with_ignored_flag(ignored)
     });
@@ -149,20 +150,28 @@ fn runs(system: &str, tried: &[&'static dyn Scenario]) -> Vec<Whole> {
     parts.map(|(index, part)| whole(format!("{system}, part {}", index + 1), part)).collect()
 }
 
-/// A test for each system, or several: one run of several scenarios, as people have them.
-fn systems_as_a_whole() -> Vec<Trial> {
+/// A test for each system, or several: one run of several scenarios, as people have them. There are `places` for them at a time.
+fn systems_as_a_whole(places: usize) -> Vec<Trial> {
     let names = systems::names().unwrap_or_default();
     let contract = |name: &String| Some((name.clone(), systems::load(name).ok()?.contract));
     let contracts: BTreeMap<String, Contract> = names.iter().filter_map(contract).collect();
     let mut all: Vec<Whole> = names.iter().flat_map(|name| runs(name, &tried_on(name, &contracts))).collect();
     // Tests begin in this order, and what takes longest is not to run alone in the end.
     all.sort_by_key(|run| Reverse(run.tried.len()));
-    all.into_iter().map(whole_trial).collect()
+    let free = Arc::new(Semaphore::new(places));
+    let trial = |run: Whole| {
+        // With less than a processor its stores are slower than it promises, and its scenarios inconclusive.
+        let taken = if run.system == TRIED[0] && places > 1 { 2 } else { 1 };
+        whole_trial(run, free.clone(), taken)
+    };
+    all.into_iter().map(trial).collect()
 }
 
-fn whole_trial(run: Whole) -> Trial {
+/// It waits until so many of the places are free.
+fn whole_trial(run: Whole, places: Arc<Semaphore>, taken: u32) -> Trial {
     let Whole { title, system, tried } = run;
     Trial::test(format!("{title}::passes"), move || {
+        let _places = futures::executor::block_on(places.acquire_many(taken))?;
         let overlay = systems::load(&system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
         let case = Case { system, overlay: overlay.unwrap_or_default(), mutant: None };
         if tried.is_empty() {
