@@ -13,7 +13,11 @@ async fn rendered_copies_are_current() {
     for system in systems::names().unwrap() {
         let found = systems::load(&system).unwrap();
         for (name, overlay) in &found.contract.overlays {
-            let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else { continue };
+            let Some(copy) = overlay.rendered.as_ref().map(|copy| found.folder.join(&copy.value)) else {
+                let is_file = found.folder.join(&overlay.path.value).is_file();
+                assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
+                continue;
+            };
             let rendered = render::overlay(&found.folder, overlay).await.unwrap_or_else(|trouble| panic!("{trouble}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");
             if std::env::var_os("GAUNTLET_BLESS").is_some() {

@@ -10,6 +10,7 @@ overlays:
   # The base with the development ingress.
   local:
     path: deploy/k8s/local
+    rendered: rendered/local.yaml
   production:
     path: deploy/k8s/production
     rendered: rendered/production.yaml

@@ -7,8 +7,10 @@ document: gorax.md
 overlays:
   development:
     path: deploy/development
+    rendered: rendered/development.yaml
   staging:
     path: deploy/staging
+    rendered: rendered/staging.yaml
   production:
     path: deploy/production
     rendered: rendered/production.yaml

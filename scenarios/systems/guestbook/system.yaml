@@ -12,6 +12,7 @@ overlays:
   # As the tutorial has it: here the findings can be seen.
   tutorial:
     path: deploy/tutorial
+    rendered: rendered/tutorial.yaml
 
 promises:
   - id: leader

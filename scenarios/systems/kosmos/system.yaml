@@ -12,13 +12,16 @@ overlays:
   # Production to the letter: here the findings can be seen.
   printed:
     path: deploy/printed
+    rendered: rendered/printed.yaml
   canary:
     path: deploy/canary
+    rendered: rendered/canary.yaml
     remark: >-
       the pods of Zeus and the weights of its versions come from the controller of Argo Rollouts: where it is not installed, Zeus runs
       nowhere, and of the canary only its manifests are judged
   staging:
     path: deploy/staging
+    rendered: rendered/staging.yaml
 
 promises:
   - id: topology

@@ -7,15 +7,18 @@ document: volundr.md
 overlays:
   required:
     path: deploy/required
+    rendered: rendered/required.yaml
   production:
     path: deploy/production
     rendered: rendered/production.yaml
     default: true
   alternatives:
     path: deploy/alternatives
+    rendered: rendered/alternatives.yaml
   # Every line of the checklist is looked at here, and those that are not met are under `accepted`.
   development:
     path: deploy/development
+    rendered: rendered/development.yaml
     remark: >-
       this is an installation for development: every line of the checklist that it does not meet is told as an accepted failure
 
