@@ -151,7 +151,11 @@ impl Round<'_> {
             if unavailable >= most {
                 return;
             }
-            let Some(pod) = self.pod_at(ordinal) else { continue };
+            // With `Parallel` it is being created in this same round.
+            let Some(pod) = self.pod_at(ordinal) else {
+                unavailable += 1;
+                continue;
+            };
             let outdated = label_of(pod) != self.update.name;
             if outdated && !object::is_deleting(pod) {
                 actions.push(self.delete(pod));

@@ -144,6 +144,20 @@ fn parallel_sets_wait_for_nobody() {
 }
 
 #[test]
+fn parallel_sets_are_updated_one_pod_at_a_time() {
+    let mut set = web(3);
+    set["spec"]["podManagementPolicy"] = "Parallel".into();
+    let mut cluster = cluster(set);
+    cluster.run();
+    set_spec(&cluster, VERSION, "2".into());
+    cluster.settle();
+    cluster.finish_deletions();
+    cluster.settle();
+    assert_eq!(versions(&cluster), pairs([("web-0", "1"), ("web-1", "1"), ("web-2", "2")]));
+    assert!(cluster.list(&PODS).iter().all(|pod| !object::is_deleting(pod)), "web-2 is not ready yet");
+}
+
+#[test]
 fn a_partition_holds_back_the_lower_ordinals() {
     let mut set = web(3);
     set["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = 2.into();
