@@ -39,6 +39,12 @@ pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result
     })
 }
 
+/// Takes 4 MiB of memory until the process ends. Stand-ins need less by themselves than any real server, and would run within limits for
+/// which the kernel kills that.
+pub fn occupy_memory() {
+    std::hint::black_box(vec![1_u8; 4 << 20].leak());
+}
+
 /// Prints what is wrong with a command line, or the help that it asked for. The exit code: 2, or 0 for help.
 pub fn usage_error(error: &clap::Error) -> ExitCode {
     // Printing fails only where nobody reads.

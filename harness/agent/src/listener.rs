@@ -66,6 +66,7 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         println!("a stand-in for a program that ends: nothing to do");
         return Ok(());
     }
+    lifecycle::occupy_memory();
     let (last, drain) = (LastClient::default(), settings::millis("DRAIN_MS", DRAIN_MS)?);
     let shutdown = lifecycle::shutdown_on_signal()?;
     let stop = lifecycle::drained_of_clients(&shutdown, drain, last.clone());

@@ -1,6 +1,7 @@
 //! The context engine: there, healthy, and in touch with Redis.
 
 use anyhow::Result;
+use gauntlet_agent::lifecycle;
 
 use crate::common::Common;
 use crate::grpc;
@@ -10,6 +11,7 @@ use crate::grpc;
 /// # Errors
 /// Redis out of reach, or a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
+    lifecycle::occupy_memory();
     let _redis = common.redis().await?;
     grpc::serve(common, common.address("GRPC_ADDR", 50070)?, |routes| routes).await
 }
