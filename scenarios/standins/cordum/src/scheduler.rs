@@ -4,9 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use async_nats::jetstream;
 use async_nats::jetstream::consumer::{AckPolicy, PullConsumer, pull};
+use async_nats::jetstream::context::ConsumerInfoErrorKind;
 use futures::StreamExt;
 use gauntlet_agent::settings::millis;
 use tokio::sync::Semaphore;
@@ -22,6 +23,9 @@ const CONSUMER: &str = "cordum-scheduler";
 
 /// How many jobs one instance runs at a time.
 const AT_ONCE: usize = 32;
+
+/// How long a server may take to add the consumers of a stream that it has restored.
+const CONSUMERS_RESTORED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Runs the scheduler until TERM, then finishes the jobs under way.
 ///
@@ -67,9 +71,16 @@ fn timeouts_of(timeouts: &Timeouts) -> leader::Pace {
 /// Takes jobs until told to end; starts again after every break.
 async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_wait: Duration) {
     let slots = Arc::new(Semaphore::new(AT_ONCE));
+    let mut is_first = true;
     while !common.shutdown.is_cancelled() {
+        let attempt = async {
+            if !std::mem::take(&mut is_first) {
+                await_restore(&js).await?;
+            }
+            take(&js, &worker, &slots, ack_wait).await
+        };
         let taken = tokio::select! {
-            taken = take(&js, &worker, &slots, ack_wait) => taken,
+            taken = attempt => taken,
             () = common.shutdown.cancelled() => break,
         };
         if let Err(error) = taken {
@@ -79,6 +90,18 @@ async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_
     }
     // All slots free: nothing is under way any more. The semaphore is never closed.
     let _ = tokio::time::timeout(Duration::from_secs(5), slots.acquire_many(AT_ONCE as u32)).await;
+}
+
+/// Gives a restore the time to bring back a consumer that is gone. Where a client creates it meanwhile, NATS 2.12 has two Raft groups for
+/// it ("detected consumer remapping"), and now and then it delivers nothing any more.
+async fn await_restore(js: &jetstream::Context) -> Result<()> {
+    let stream = js.get_stream_no_info(JOBS.0).await.context("the stream of jobs is not there")?;
+    let Err(error) = stream.consumer_info(CONSUMER).await else { return Ok(()) };
+    ensure!(error.kind() == ConsumerInfoErrorKind::NotFound, "the consumer does not answer: {error}");
+    // A stream answers only once its restore is over.
+    js.get_stream(JOBS.0).await.context("the stream of jobs does not answer")?;
+    tokio::time::sleep(CONSUMERS_RESTORED_WITHIN).await;
+    Ok(())
 }
 
 async fn consumer(js: &jetstream::Context, ack_wait: Duration) -> Result<PullConsumer> {
