@@ -223,7 +223,24 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         if !is_back && !is_unreadable {
             return Ok(false);
         }
-        Ok(ctx.check_steady_state(&Check { subject: None, ..check }, target.backup.within.0).await && is_back)
+        let is_steady = ctx.check_steady_state(&Check { subject: None, ..check }, target.backup.within.0).await;
+        Ok(is_steady && is_back && self.check_served().await?)
+    }
+
+    /// Whether clients can work again: data that can be read says nothing of writes, nor of whether jobs are done.
+    async fn check_served(&self) -> Result<bool, Error> {
+        let (ctx, check) = (self.ctx, self.check(names::SERVED_AGAIN));
+        let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
+        let served = fleet.await_progress(|_| true, AT_WORK, AT_WORK_WITHIN).await?;
+        ctx.record(match &served {
+            Ok(()) => check.held(Finding::AsExpected),
+            Err(late) => check.broken(late.finding(None)),
+        });
+        let histories = fleet.finish().await?;
+        for pipeline in ctx.deployment().pipelines().filter(|_| served.is_ok()) {
+            checks::jobs(ctx, &histories, &pipeline.name.value, None, &check.promise);
+        }
+        Ok(served.is_ok())
     }
 }
 

@@ -6,6 +6,7 @@ use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::{apply, ready};
 use gauntlet_core::Error;
 use gauntlet_core::checks::{CheckInput, Checked};
@@ -251,6 +252,19 @@ impl<'a> Fleet<'a> {
         more: u64,
         deadline: Duration,
     ) -> Result<bool, Error> {
+        Ok(self.await_progress(wanted, more, deadline).await?.is_ok())
+    }
+
+    /// As [`Fleet::progress_of`], and who was behind at the deadline.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn await_progress(
+        &self,
+        wanted: impl Fn(&str) -> bool + Send + Sync,
+        more: u64,
+        deadline: Duration,
+    ) -> Result<Result<(), TimedOut<String>>, Error> {
         let before = self.successes().await?;
         let look = async || {
             let now = self.successes().await.map_err(|error| error.message)?;
@@ -261,7 +275,7 @@ impl<'a> Fleet<'a> {
             let behind: Vec<String> = behind.map(|((client, group), _)| described(client, group.as_ref())).collect();
             if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
-        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await.is_ok())
+        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await)
     }
 
     /// Waits until the client of that store or endpoint has seen the end of `more` publishes that it began after this call, whatever

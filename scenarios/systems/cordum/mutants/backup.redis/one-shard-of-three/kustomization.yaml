@@ -5,7 +5,7 @@ metadata:
   name: one-shard-of-three
   annotations:
     gauntlet.test/breaks: redis.backup
-    gauntlet.test/check: backup.redis/backup-files
+    gauntlet.test/check: backup.redis/data-restored
 resources:
   - ../../../deploy/k8s/production
 patches:
