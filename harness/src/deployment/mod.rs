@@ -147,6 +147,10 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.folder, id)).transpose()?;
     let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
     let deployment = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?;
+    // Mutants have no rendered copies.
+    if let Some(mutant) = &mutant {
+        ensure_renderer(&mutant.folder, arguments.no_install).await?;
+    }
     if deployment.overlay.rendered.is_none() {
         ensure_renderer(&found.folder.join(&deployment.overlay.path.value), arguments.no_install).await?;
     }
