@@ -7,11 +7,16 @@ use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig};
 use redis::cluster::ClusterClientBuilder;
 use redis::cluster_async::ClusterConnection;
 use redis::cluster_routing::{Route, SingleNodeRoutingInfo, SlotAddr};
+use redis::io::tcp::TcpSettings;
 use redis::{
     Client, Cmd, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, Pipeline, RedisFuture, RedisResult, Value,
 };
 
 use crate::tls::TlsFiles;
+
+/// How long a peer's kernel may leave data unacknowledged before the connection counts as broken. A node that has lost its power closes
+/// nothing, and a command without an answer does not make the redis crate connect anew.
+const ACKNOWLEDGED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A password that shows in no log.
 #[derive(Clone, PartialEq, Eq)]
@@ -106,12 +111,13 @@ impl RedisSettings {
     /// # Errors
     /// Bad settings, or nobody there who answers.
     pub async fn connect(&self, timeouts: Timeouts) -> Result<Link> {
+        let tcp = TcpSettings::default().set_user_timeout(ACKNOWLEDGED_WITHIN);
         if !self.is_cluster() {
             let config = ConnectionManagerConfig::new()
                 .set_connection_timeout(Some(timeouts.connect))
                 .set_response_timeout(Some(timeouts.response))
                 .set_max_delay(Duration::from_millis(500));
-            let client = self.client(self.server()?)?;
+            let client = self.client(self.server()?.set_tcp_settings(tcp))?;
             let manager = ConnectionManager::new_with_config(client, config).await.context("redis does not answer")?;
             return Ok(Link::Single(manager));
         }
@@ -120,6 +126,7 @@ impl RedisSettings {
             .connection_timeout(timeouts.connect)
             .response_timeout(timeouts.response)
             .overall_response_timeout(Some(timeouts.response * 2))
+            .tcp_settings(tcp)
             .retries(4)
             .max_retry_wait(500);
         if let Some(tls) = &self.tls {
