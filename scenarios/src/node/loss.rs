@@ -9,16 +9,12 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 
-/// Stores whose members have taken over from others are not as they were deployed: most of those that vote may be on one node.
-const OWN: ClusterNeed = ClusterNeed::Own;
-
 /// A node goes out of service, in one way.
 pub struct NodeLoss {
     name: &'static str,
     summary: &'static str,
     outage: Outage,
     situation: Situation,
-    cluster: ClusterNeed,
 }
 
 pub static LOSS: NodeLoss = NodeLoss {
@@ -26,7 +22,6 @@ pub static LOSS: NodeLoss = NodeLoss {
     summary: "a node is stopped and comes back: Services with several replicas answer, pods are ready again, no data is lost",
     outage: Outage::Stop,
     situation: Situation::NodeLost,
-    cluster: ClusterNeed::Shared,
 };
 
 pub static FREEZE: NodeLoss = NodeLoss {
@@ -34,7 +29,6 @@ pub static FREEZE: NodeLoss = NodeLoss {
     summary: "a node stands still until its pods are given up, and goes on: others take their place, and none is left over",
     outage: Outage::Freeze,
     situation: Situation::NodeFrozen,
-    cluster: OWN,
 };
 
 pub static ISOLATION: NodeLoss = NodeLoss {
@@ -42,7 +36,6 @@ pub static ISOLATION: NodeLoss = NodeLoss {
     summary: "a node is cut off until its pods are given up, and comes back: others take their place, and none is left over",
     outage: Outage::Disconnect,
     situation: Situation::NodeIsolated,
-    cluster: OWN,
 };
 
 impl Scenario for NodeLoss {
@@ -51,7 +44,8 @@ impl Scenario for NodeLoss {
             name: self.name,
             summary: self.summary,
             needs: &[NodeOutage::NEEDS],
-            cluster: self.cluster,
+            // After drains and failovers pods are not where they were deployed: most members of a store may be on one node.
+            cluster: ClusterNeed::Own,
             deadline: HumanDuration::from_secs(1500),
         }
     }
