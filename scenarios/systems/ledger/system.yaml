@@ -10,6 +10,7 @@ overlays:
     default: true
   single:
     path: single
+    rendered: rendered/single.yaml
 
 promises:
   - id: servers

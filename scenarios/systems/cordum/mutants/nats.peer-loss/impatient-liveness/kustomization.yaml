@@ -15,4 +15,8 @@ patches:
     patch: |
       - op: replace
         path: /spec/template/spec/containers/0/livenessProbe
-        value: {httpGet: {path: /healthz, port: monitor}, initialDelaySeconds: 45, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2}
+        value: {httpGet: {path: /healthz, port: monitor}, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 1}
+      # Until there is a leader for the first time.
+      - op: replace
+        path: /spec/template/spec/containers/0/startupProbe
+        value: {httpGet: {path: /healthz, port: monitor}, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 120}

@@ -5,7 +5,7 @@ metadata:
   name: arguments-outweigh-the-file
   annotations:
     gauntlet.test/breaks: redis.failover
-    gauntlet.test/check: redis.failover/
+    gauntlet.test/check: redis.failover/node-timeout
 resources:
   - ../../../deploy/k8s/production
 patches:

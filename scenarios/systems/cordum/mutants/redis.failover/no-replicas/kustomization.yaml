@@ -5,7 +5,7 @@ metadata:
   name: no-replicas
   annotations:
     gauntlet.test/breaks: redis.failover
-    gauntlet.test/check: redis.failover/replica-takeover
+    gauntlet.test/check: redis.failover/replicas-per-primary
 resources:
   - ../../../deploy/k8s/production
 patches:
