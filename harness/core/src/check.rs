@@ -158,6 +158,20 @@ pub enum Situation {
 }
 
 impl Situation {
+    /// Whether pods are asked to leave, so that no request has to fail.
+    pub fn is_planned(&self) -> bool {
+        matches!(
+            self,
+            Self::Restarted
+                | Self::NodesDrained
+                | Self::ReleaseFailed
+                | Self::Upgraded
+                | Self::ProceduresFollowed
+                | Self::MigrationInterrupted
+                | Self::ScaledDown
+        )
+    }
+
     /// As [`Subject::role`].
     pub fn role(&self) -> Self {
         match self {

@@ -102,6 +102,9 @@ pub enum Finding {
         failed: u64,
         of: u64,
         limit_percent: f64,
+        /// Too many failed, and never for longer than a Service takes to follow its pods.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        in_short_bursts: bool,
     },
     /// The time that 99 of 100 requests did not exceed, of so many.
     Latency {

@@ -76,7 +76,8 @@ impl AfterNotice {
             let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
             let check = ctx.check(names::FEW_REQUESTS_FAIL, promise).when(situation.clone());
             let check = check.about(Subject::client(&endpoint.name));
-            let finding = Finding::FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64 };
+            let finding =
+                Finding::FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false };
             ctx.record(match checks::why_late(attempts, endpoint).filter(|_| is_too_much) {
                 Some(slowness) => check.unknown(slowness),
                 None if is_too_much => check.broken(finding),

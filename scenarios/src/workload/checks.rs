@@ -343,7 +343,7 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
         check.unknown(slowness)
     } else if failed < all {
         let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
-        check.broken(Finding::FailedRequests { failed, of: all, limit_percent })
+        check.broken(Finding::FailedRequests { failed, of: all, limit_percent, in_short_bursts: false })
     } else if let Some(error) = attempts().find_map(|attempt| attempt.error.clone()) {
         check.broken(Finding::NoAnswer { url: endpoint.url.clone(), message: error })
     } else {
@@ -418,12 +418,14 @@ pub fn services_served(
             continue;
         }
         // A contract that has a limit for clients says itself how much is too much.
-        if endpoint.replicas > 1 && is_planned(situation) && objective.is_none_or(|it| it.unavailable_at_most.is_none())
+        if endpoint.replicas > 1
+            && situation.is_planned()
+            && objective.is_none_or(|it| it.unavailable_at_most.is_none())
         {
             always_a_pod(ctx, endpoint, check(names::ALWAYS_A_POD), window);
         }
-        let limits = objective.map(|objective| objective.limits(is_planned(situation))).unwrap_or_default();
-        let expected = (endpoint.replicas > 1 && is_planned(situation)).then(|| Percent(may_fail(&stores, endpoint)));
+        let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
+        let expected = (endpoint.replicas > 1 && situation.is_planned()).then(|| Percent(may_fail(&stores, endpoint)));
         let limits = RequestLimits { errors_at_most: limits.errors_at_most.or(expected), ..limits };
         requests_served(ctx, histories, endpoint, (limits, window), check);
         let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
@@ -477,20 +479,6 @@ fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window
         Some(us) => check.broken(Finding::WithoutPods { us }),
         None => check.unknown(Finding::not_observed(NotObserved::PodsNotWatched)),
     });
-}
-
-/// Whether pods are asked to leave, so that no request has to fail.
-fn is_planned(situation: &Situation) -> bool {
-    matches!(
-        situation,
-        Situation::Restarted
-            | Situation::NodesDrained
-            | Situation::ReleaseFailed
-            | Situation::Upgraded
-            | Situation::ProceduresFollowed
-            | Situation::MigrationInterrupted
-            | Situation::ScaledDown
-    )
 }
 
 fn is_of(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {

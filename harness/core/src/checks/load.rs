@@ -211,11 +211,30 @@ impl Failures {
             return self.check.unknown(Finding::insufficient(shortfall));
         }
         let percent = failed as f64 * 100.0 / all as f64;
-        let finding = Finding::FailedRequests { failed, of: all, limit_percent: self.limit_percent };
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
         let is_broken = percent > self.limit_percent;
-        if is_broken { self.check.broken(finding).with(metric) } else { self.check.held(finding).with(metric) }
+        let lost = history.attempts.iter().filter(|it| requests(it) && !it.is_ok()).map(|it| it.invoked.wall_us);
+        let lost = lost.filter(|at_us| (self.window.from_us..=self.window.to_us).contains(at_us));
+        let mut lost: Vec<u64> = lost.collect();
+        lost.sort_unstable();
+        let in_short_bursts = is_broken && are_short_bursts(&lost);
+        let finding = Finding::FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts };
+        match lost.get(lost.len() / 2).filter(|_| is_broken) {
+            Some(amid_us) => self.check.broken(finding).at(amid_us / 1000).with(metric),
+            None if is_broken => self.check.broken(finding).with(metric),
+            None => self.check.held(finding).with(metric),
+        }
     }
+}
+
+/// How long a node may go on sending connections to a pod that was told to end, in microseconds: kube-proxy writes its rules once a second
+/// at most (`minSyncPeriod`), and hears of the pod after its kubelet.
+const SERVICE_FOLLOWS_US: u64 = 1_500_000;
+
+/// Whether failures at these times, in their order, come in bursts of which none is longer than that.
+pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
+    let mut bursts = times_us.chunk_by(|one, next| next - one <= SERVICE_FOLLOWS_US / 2);
+    bursts.all(|burst| burst[burst.len() - 1] - burst[0] <= SERVICE_FOLLOWS_US)
 }
 
 impl Cuts {

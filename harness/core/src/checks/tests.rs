@@ -151,12 +151,28 @@ fn failures(limit_percent: f64) -> CheckInput {
 }
 
 #[test]
+fn failures_are_short_bursts_only_where_none_outlasts_the_delay_of_a_service() {
+    for (times_ms, expected) in
+        [(&[0, 300, 900][..], true), (&[0, 500, 4000, 4600], true), (&[0, 500, 1000, 1500, 2000], false)]
+    {
+        assert_eq!(
+            load::are_short_bursts(&times_ms.iter().map(|ms| ms * 1000).collect::<Vec<u64>>()),
+            expected,
+            "{times_ms:?}"
+        );
+    }
+}
+
+#[test]
 fn requests_may_fail_up_to_the_promised_share() {
     let history = interrupted();
     let share = |limit| failures(limit).check(|_| Some(&history)).results.remove(0);
     assert_eq!(share(50.0).outcome, Outcome::Held);
     let broken = share(49.0);
-    assert_eq!(broken.finding, Finding::FailedRequests { failed: 25, of: 50, limit_percent: 49.0 });
+    assert_eq!(
+        broken.finding,
+        Finding::FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false }
+    );
     assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
     // A request that was cut off may have been served, and its client has no answer all the same.
     let mut cut = interrupted();

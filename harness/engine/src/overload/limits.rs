@@ -8,8 +8,8 @@ use gauntlet_core::{CheckResult, Finding, Outcome};
 /// A limit that is exceeded more than so many times is broken on any machine.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
-/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or a wait that has
-/// just ended was in vain while it hardly moved at all.
+/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or where requests failed
+/// or a wait that has just ended was in vain while it hardly moved at all.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let Some(pressure) = excuse(&result, readings, now_us) else { return result };
     let finding = Finding::Overloaded {
@@ -27,6 +27,11 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
         // How much longer it would have taken is not known.
         Finding::TimedOut { after_us, .. } if result.is_broken() => {
             readings.during(now_us.saturating_sub(after_us), now_us).filter(Pressure::explains_any_delay)
+        }
+        // Its moment is amid them.
+        Finding::FailedRequests { .. } if result.is_broken() => {
+            let at_us = result.moment.as_ref()?.at_ms * 1000;
+            readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
         }
         _ => {
             let (from_us, to_us) = time_of_excess(result)?;
@@ -76,8 +81,11 @@ mod tests {
             let states = states.iter().map(|state| ((*state).to_owned(), 1)).collect();
             Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
         };
+        let failed = || Finding::FailedRequests { failed: 8, of: 31, limit_percent: 10.0, in_short_bursts: false };
         let timed_out = || Finding::TimedOut { after_us: 30_000_000, limit_us: None, last_seen: None };
         for (finding, runnable, expected) in [
+            (failed(), 20, Outcome::Broken),
+            (failed(), 40, Outcome::Unknown),
             (timed_out(), 20, Outcome::Broken),
             (timed_out(), 40, Outcome::Unknown),
             (away(14), 20, Outcome::Unknown),

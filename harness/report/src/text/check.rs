@@ -240,6 +240,10 @@ pub(super) fn after(situation: &Situation) -> String {
     }
 }
 
+/// What a person can try where requests may have been sent to pods that had ended.
+const LEFT_TOO_EARLY: &str = "\nhint: requests failed only for moments, as they do where a Service still sends to a pod that has ended; \
+                              let a preStop hook sleep for some seconds (on an embedded cluster --ideal shows whether that is the cause)";
+
 /// What was seen, with numbers.
 pub fn detail(result: &CheckResult) -> String {
     match (result.check.id.name(), &result.finding) {
@@ -248,6 +252,11 @@ pub fn detail(result: &CheckResult) -> String {
             format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused))
         }
         (names::STEADY_STATE, Finding::AsExpected) => "everything is ready".to_owned(),
+        (_, Finding::FailedRequests { in_short_bursts: true, .. })
+            if result.check.situation.as_ref().is_some_and(Situation::is_planned) =>
+        {
+            finding(&result.finding) + LEFT_TOO_EARLY
+        }
         (_, finding) => self::finding(finding),
     }
 }
@@ -286,7 +295,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::CutRequests { cut, of, limit } => {
             format!("{} of {} requests were cut and have an unknown outcome, {limit} allowed", count(*cut), count(*of))
         }
-        Finding::FailedRequests { failed, of, limit_percent } => {
+        Finding::FailedRequests { failed, of, limit_percent, .. } => {
             let allowed = number(*limit_percent);
             format!("{} of {} requests failed, {allowed} % allowed", count(*failed), count(*of))
         }

@@ -135,6 +135,19 @@ fn what_an_older_version_recorded_stands_in_its_words() {
 }
 
 #[test]
+fn requests_that_fail_for_moments_while_pods_are_asked_to_leave_have_a_hint() {
+    for (situation, in_short_bursts, expected) in [
+        (Situation::Restarted, true, true),
+        (Situation::Restarted, false, false),
+        (Situation::PodDown("web-0".into()), true, false),
+    ] {
+        let finding = Finding::FailedRequests { failed: 9, of: 300, limit_percent: 1.0, in_short_bursts };
+        let detail = detail(&check(names::FEW_REQUESTS_FAIL).when(situation).broken(finding));
+        assert_eq!(detail.contains("preStop"), expected, "{detail}");
+    }
+}
+
+#[test]
 fn a_program_that_may_have_been_too_early_has_a_hint_that_names_the_option() {
     for may_be_too_early in [true, false] {
         let cause = Box::new(gauntlet_core::finding::StartupCause::JobFailed { message: "exit code 1".into() });

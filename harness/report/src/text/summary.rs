@@ -51,7 +51,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             };
             format!("{lost_text} of {all} writes to {of} that {by} had acknowledged {were} lost; {allowed}")
         }
-        (_, Finding::FailedRequests { failed, of: all, limit_percent }) => {
+        (_, Finding::FailedRequests { failed, of: all, limit_percent, .. }) => {
             let (failed, all, allowed) = (count(*failed), count(*all), number(*limit_percent));
             format!("{failed} of {all} requests to {of} failed{}; {allowed} % may", when(check))
         }
