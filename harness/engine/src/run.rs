@@ -130,7 +130,8 @@ impl Shared {
     }
 
     pub fn applies(&self, planned: &Planned) -> Result<(), String> {
-        if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && self.previous.is_none() {
+        let is_for_it = !self.options.system.is_previous_implied || planned.scenario.migrates();
+        if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && !(self.previous.is_some() && is_for_it) {
             return Err("--from names no release to upgrade".to_owned());
         }
         self.options.system.deployment().map_or(Ok(()), |deployment| plan::applies(planned.scenario, deployment))

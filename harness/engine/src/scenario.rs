@@ -31,6 +31,11 @@ pub trait Scenario: RunBoxed + Send + Sync {
         false
     }
 
+    /// Whether the release that it begins with is the overlay that the contract's migration leads away from, where nobody names one.
+    fn migrates(&self) -> bool {
+        false
+    }
+
     /// Whether it only looks at the deployment as it is: it injects no fault, and replaces and loads no pod.
     fn disturbs_nothing(&self) -> bool {
         false

@@ -46,6 +46,8 @@ pub struct System {
     pub left_out: Vec<Value>,
     /// The release that it is to be rolled out over.
     pub previous: Option<Arc<System>>,
+    /// Nobody has named that release: it is where the contract's migration begins, and for nothing else.
+    pub is_previous_implied: bool,
     rendered: Arc<OnceCell<Rendered>>,
 }
 
@@ -55,7 +57,19 @@ impl System {
         let (left_out, accepted) = (vec![], Arc::default());
         let disabled = Arc::new(contract.disabled.iter().map(|id| id.value.clone()).collect());
         let (contract, rendered) = (Arc::new(contract), Arc::default());
-        Self { contract, folder, overlay, mutant, remarks, accepted, disabled, left_out, previous: None, rendered }
+        Self {
+            contract,
+            folder,
+            overlay,
+            mutant,
+            remarks,
+            accepted,
+            disabled,
+            left_out,
+            previous: None,
+            is_previous_implied: false,
+            rendered,
+        }
     }
 
     /// The same, where the contract has for each workload of these objects the container that does its work.

@@ -30,7 +30,10 @@ use std::sync::Arc;
 /// There is nothing of that name, or it cannot be read.
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments, pulls_images).await?;
-    if let Some(from) = &arguments.from {
+    let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
+    let implied = migration.map(|migration| migration.from.as_str().to_owned());
+    if let Some(from) = arguments.from.as_ref().or(implied.as_ref()) {
+        system.is_previous_implied = arguments.from.is_none();
         system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
     }
     Ok(system)

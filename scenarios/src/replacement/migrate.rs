@@ -38,7 +38,7 @@ impl Scenario for ReleaseMigrate {
     fn info(&self) -> Info {
         Info {
             name: "release.migrate",
-            summary: "the overlay that --from names gives way by the documented steps: its data moves, nothing of it still serves",
+            summary: "the old overlay gives way by the documented steps: its data moves, nothing of it still serves",
             needs: &[],
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(2400),
@@ -48,6 +48,10 @@ impl Scenario for ReleaseMigrate {
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
         let leads_here = deployment.migrations().next().is_some();
         leads_here.then_some(()).ok_or_else(|| "the contract has no `migrations` to this overlay".to_owned())
+    }
+
+    fn migrates(&self) -> bool {
+        true
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
