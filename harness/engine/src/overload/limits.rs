@@ -9,7 +9,7 @@ use gauntlet_core::{CheckResult, Finding, Outcome};
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
 /// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or where requests failed
-/// or a wait that has just ended was in vain while it hardly moved at all.
+/// or a wait was in vain while it hardly moved at all.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let Some(pressure) = excuse(&result, readings, now_us) else { return result };
     let finding = Finding::Overloaded {
@@ -23,14 +23,16 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
 }
 
 fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
+    // Results without a moment are recorded as soon as they are seen.
+    let at_us = result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000);
     match result.finding {
-        // How much longer it would have taken is not known.
-        Finding::TimedOut { after_us, .. } if result.is_broken() => {
-            readings.during(now_us.saturating_sub(after_us), now_us).filter(Pressure::explains_any_delay)
+        // Its moment is that at which the time was over. How much longer it would have taken is not known.
+        Finding::TimedOut { after_us, limit_us, .. } if result.is_broken() => {
+            let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
+            readings.during(from_us, at_us).filter(Pressure::explains_any_delay)
         }
         // Its moment is amid them.
         Finding::FailedRequests { .. } if result.is_broken() => {
-            let at_us = result.moment.as_ref()?.at_ms * 1000;
             readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
         }
         _ => {
@@ -82,7 +84,7 @@ mod tests {
             Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
         };
         let failed = || Finding::FailedRequests { failed: 8, of: 31, limit_percent: 10.0, in_short_bursts: false };
-        let timed_out = || Finding::TimedOut { after_us: 30_000_000, limit_us: None, last_seen: None };
+        let timed_out = || Finding::TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None };
         for (finding, runnable, expected) in [
             (failed(), 20, Outcome::Broken),
             (failed(), 40, Outcome::Unknown),
