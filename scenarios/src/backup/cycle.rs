@@ -237,10 +237,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
             Err(late) => check.broken(late.finding(None)),
         });
         let histories = fleet.finish().await?;
-        for pipeline in ctx.deployment().pipelines().filter(|_| served.is_ok()) {
-            checks::jobs(ctx, &histories, &pipeline.name.value, None, &check.promise);
-        }
-        Ok(served.is_ok())
+        Ok(served.is_ok() && checks::jobs_done_after(ctx, &histories, &check))
     }
 }
 

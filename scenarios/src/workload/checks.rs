@@ -18,7 +18,9 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::history::{Attempt, History, OperationGroup};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::proposal::services_of_stores;
-use gauntlet_core::{Check, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names};
+use gauntlet_core::{
+    Check, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
+};
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -101,6 +103,24 @@ pub fn jobs(
     let promise = objective.map_or(promise, |jobs| jobs.promise.as_str());
     let check = ctx.check(names::JOBS_END_ONCE, promise).about(Subject::client(client));
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
+}
+
+/// Whether every job that was accepted after something has ended once and in the promised state, however soon. `check` says after what.
+pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
+    let mut are_done = true;
+    for pipeline in ctx.deployment().pipelines() {
+        let client = pipeline.name.value.clone();
+        let check = check.named(names::JOBS_END_ONCE).about(Subject::client(&client));
+        let seen = histories.of(&client).and_then(|it| not_done(it, &pipeline.done_state, pipeline.done_within.0));
+        if let Some(finding) = seen.filter(|it| matches!(it, Finding::JobsNotDone { states, .. } if !states.is_empty()))
+        {
+            ctx.record(check.named(names::JOBS_DONE).broken(finding));
+            are_done = false;
+        }
+        let checked = histories.check(ctx, CheckInput::Jobs(Jobs { check, client, faults: None }));
+        are_done &= !checked.results.iter().any(CheckResult::is_broken);
+    }
+    are_done
 }
 
 /// Checks that jobs were accepted and done as promised while nothing was wrong. Elsewhere any end will do, so that a system which refuses
