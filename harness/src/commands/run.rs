@@ -61,7 +61,11 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let system = deployment::chosen(&arguments, provider.pulls_images()).await?;
-    let (system, planned) = within_minutes(system, planned, &arguments);
+    let (mut system, planned) = within_minutes(system, planned, &arguments);
+    // On a cluster that has other users nothing is deployed but what was asked for.
+    if planned.iter().any(|it| it.scenario.migrates()) && !arguments.smoke && provider.name() != "kubeconfig" {
+        system = deployment::with_migration(system, arguments.no_install).await?;
+    }
     let parallel = provider.parallelism(&system.contract, arguments.parallel.map(usize::from))?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     deployment::check_disabled(&system.contract, &arguments.disable)?;

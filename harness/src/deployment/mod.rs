@@ -12,6 +12,7 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::render::Rendered;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::Accepted;
+use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::apart;
@@ -30,12 +31,30 @@ use std::sync::Arc;
 /// There is nothing of that name, or it cannot be read.
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments, pulls_images).await?;
-    let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
-    let implied = migration.map(|migration| migration.from.as_str().to_owned());
-    if let Some(from) = arguments.from.as_ref().or(implied.as_ref()) {
-        system.is_previous_implied = arguments.from.is_none();
+    if let Some(from) = &arguments.from {
         system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
     }
+    Ok(system)
+}
+
+/// The same after the overlay that its first migration leads away from, where it has one and no other release before.
+///
+/// # Errors
+/// That overlay, or what the steps apply, needs a program that is missing and cannot or must not be installed; or it does not render.
+pub async fn with_migration(mut system: System, no_install: bool) -> Result<System, Error> {
+    let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
+    let Some(migration) = migration.filter(|_| system.previous.is_none()) else { return Ok(system) };
+    let from = migration.from.as_str();
+    let applied = migration.steps.iter().filter_map(|step| match step {
+        RestoreStep::ApplyOverlay { path } => Some(path),
+        _ => None,
+    });
+    for path in applied.chain([&overlay(&system.contract, Some(from))?.overlay.path.value]) {
+        ensure_renderer(&system.folder.join(path), no_install).await?;
+    }
+    let previous = system.at_overlay(from);
+    previous.render().await?;
+    (system.previous, system.is_previous_implied) = (Some(Arc::new(previous)), true);
     Ok(system)
 }
 
