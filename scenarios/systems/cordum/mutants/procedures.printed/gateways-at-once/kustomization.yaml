@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: gateways-at-once
   annotations:
-    gauntlet.test/check: procedures.printed/unavailability
+    gauntlet.test/check: procedures.printed/always-a-pod
 resources:
   - ../../../deploy/k8s/production
 patches:
