@@ -31,7 +31,7 @@ pub trait Scenario: RunBoxed + Send + Sync {
         false
     }
 
-    /// Whether the release that it begins with is the overlay that the contract's migration leads away from, where nobody names one.
+    /// Whether it runs the contract's migration, whose source overlay is then the default of `--from`.
     fn migrates(&self) -> bool {
         false
     }

@@ -46,7 +46,7 @@ pub struct System {
     pub left_out: Vec<Value>,
     /// The release that it is to be rolled out over.
     pub previous: Option<Arc<System>>,
-    /// Nobody has named that release: it is where the contract's migration begins, and for nothing else.
+    /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
     pub is_previous_implied: bool,
     rendered: Arc<OnceCell<Rendered>>,
 }

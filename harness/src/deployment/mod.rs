@@ -37,7 +37,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     Ok(system)
 }
 
-/// The same after the overlay that its first migration leads away from, where it has one and no other release before.
+/// The system with the source overlay of its first migration as the previous release. Unchanged without a migration, or with `--from`.
 ///
 /// # Errors
 /// That overlay, or what the steps apply, needs a program that is missing and cannot or must not be installed; or it does not render.

@@ -105,7 +105,7 @@ pub fn jobs(
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
 }
 
-/// Whether every job that was accepted after something has ended once and in the promised state, however soon. `check` says after what.
+/// Whether every accepted job has ended once and in the promised state, without a time limit. Results have the situation of `check`.
 pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = true;
     for pipeline in ctx.deployment().pipelines() {

@@ -9,7 +9,7 @@ use gauntlet_core::{CheckResult, Finding, Outcome};
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
 /// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or where requests failed
-/// or a wait was in vain while it hardly moved at all.
+/// or a wait timed out under extreme CPU pressure.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let Some(pressure) = excuse(&result, readings, now_us) else { return result };
     let finding = Finding::Overloaded {
@@ -31,7 +31,7 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
             let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
             readings.during(from_us, at_us).filter(Pressure::explains_any_delay)
         }
-        // Its moment is amid them.
+        // Its moment lies among the failed requests.
         Finding::FailedRequests { .. } if result.is_broken() => {
             readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
         }

@@ -122,7 +122,7 @@ impl SafetyClient {
             .with_context(|| format!("SAFETY_KERNEL_ADDR is {address:?}, not host:port"))?
             .connect_timeout(Duration::from_secs(2))
             .timeout(Duration::from_secs(3))
-            // A kernel whose node has lost its power closes no connection.
+            // A safety kernel whose node has lost its power closes no connection.
             .http2_keep_alive_interval(Duration::from_secs(2))
             .keep_alive_timeout(Duration::from_secs(3));
         Ok(Self { channel: endpoint.connect_lazy() })
