@@ -201,19 +201,20 @@ impl Worker {
         }
     }
 
-    /// Lets the API server forget the pod, and forgets its files; once the node is connected.
+    /// Removes the pod's files and then its object, once the node is connected. In this order a pod that is gone from
+    /// the API has left nothing on the node.
     pub(super) fn remove_object(&mut self) -> Next {
         if self.node.power.phase() == Phase::Disconnected {
             self.unheard = true;
             return Next::Wait;
         }
+        self.remove_files();
         let (namespace, name) = (object::namespace(&self.pod), object::name(&self.pod));
         let options = DeleteOptions::now(&self.pod);
         match self.node.machine.api.delete(&self.node.actor, &PODS, namespace, name, &options) {
             Err(error) if !error.is_not_found() && !error.is_conflict() => tracing::warn!("pod {name}: {error}"),
             _ => {}
         }
-        self.remove_files();
         Next::Finished
     }
 
