@@ -3,24 +3,26 @@
 //! Shared by admission, which charges, and the quota controller, which counts afresh. Rules:
 //! kubernetes.io/docs/concepts/policy/resource-quotas.
 
+use chrono::{DateTime, Utc};
 use serde_json::{Value, json};
 
 use crate::object::{self, int_at, list_at, str_at};
 use crate::pod_resources::{self, ResourceList};
 use crate::quantity::Quantity;
 use crate::resource::{GroupResource, PERSISTENT_VOLUME_CLAIMS, PODS, SERVICES};
+use crate::timestamp;
 use crate::volume_match::requested;
 
 /// Core resources counted under their bare names too, as before `count/` was introduced.
 const COUNTED: [&str; 7] =
     ["pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"];
 
-/// What one object uses, by the names that quotas limit.
-pub fn usage(id: &GroupResource, object: &Value) -> ResourceList {
+/// What one object uses at this time, by the names that quotas limit.
+pub fn usage(id: &GroupResource, object: &Value, now: DateTime<Utc>) -> ResourceList {
     let one = Quantity::whole(1);
     // Every object is counted, pods that have ended too: they are still kept.
     let mut usage = ResourceList::from([(format!("count/{id}"), one)]);
-    if *id == PODS && object::pod_is_terminal(object) {
+    if *id == PODS && (object::pod_is_terminal(object) || counts_until(object).is_some_and(|until| until < now)) {
         return usage;
     }
     if id.group.is_empty() && COUNTED.contains(&&*id.resource) {
@@ -33,6 +35,13 @@ pub fn usage(id: &GroupResource, object: &Value) -> ResourceList {
         _ => {}
     }
     usage
+}
+
+/// When a pod that is terminating stops counting, although it is still there: pods of a lost node must not keep their replacements
+/// out. This is one grace period after its deletion timestamp (`QuotaV1Pod`, pkg/quota/v1/evaluator/core).
+pub fn counts_until(pod: &Value) -> Option<DateTime<Utc>> {
+    let deleted = timestamp::parse(object::deletion_timestamp(pod)?)?;
+    Some(timestamp::later(deleted, int_at(pod, "/metadata/deletionGracePeriodSeconds")?))
 }
 
 fn of_pod(pod: &Value) -> ResourceList {
@@ -104,7 +113,7 @@ mod tests {
     use crate::resource::{DEPLOYMENTS, SECRETS};
 
     fn used(id: &GroupResource, object: Value, name: &str) -> Option<String> {
-        usage(id, &object).get(name).map(Quantity::to_string)
+        usage(id, &object, Utc::now()).get(name).map(Quantity::to_string)
     }
 
     #[test]
@@ -135,6 +144,16 @@ mod tests {
         let ended = json!({"spec": {"containers": []}, "status": {"phase": "Succeeded"}});
         assert_eq!(used(&PODS, ended.clone(), "pods"), None);
         assert_eq!(used(&PODS, ended, "count/pods").as_deref(), Some("1"));
+    }
+
+    #[test]
+    fn a_terminating_pod_counts_until_a_grace_period_after_its_deletion_timestamp() {
+        let deleted = "2026-01-01T00:00:00Z";
+        let pod = json!({"metadata": {"deletionTimestamp": deleted, "deletionGracePeriodSeconds": 30}});
+        for (seconds, counts) in [(-5, true), (30, true), (31, false)] {
+            let now = timestamp::later(timestamp::parse(deleted).unwrap(), seconds);
+            assert_eq!(usage(&PODS, &pod, now).contains_key("pods"), counts, "{seconds}");
+        }
     }
 
     #[test]

@@ -35,7 +35,7 @@ pub fn check(request: &Request<'_>, object: &Value) -> Result<Charges> {
     if quotas.is_empty() {
         return Ok(charges);
     }
-    let costs = usage(&request.resource.id, object);
+    let costs = usage(&request.resource.id, object, chrono::Utc::now());
     let matching: Vec<&Object> = quotas.iter().filter(|quota| in_scope(quota, &request.resource.id, object)).collect();
     let refused = |why: String| Err(Status::forbidden(&request.resource.id, object::name(object), &why));
     if request.resource.id == PODS {

@@ -1,16 +1,22 @@
 //! ResourceQuotas: what is used, counted afresh. Admission charges what is made; this gives back what is gone.
 
+use std::time::Duration;
+
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object::{self, str_at};
 use embedded_apimachinery::pod_resources::{ResourceList, add, quantities};
 use embedded_apimachinery::quantity::Quantity;
-use embedded_apimachinery::quota_usage::{in_scope, usage};
+use embedded_apimachinery::quota_usage::{counts_until, in_scope, usage};
 use embedded_apimachinery::resource::{PODS, RESOURCE_QUOTAS};
 use embedded_apimachinery::{GroupResource, Object, ObjectKey};
 use serde_json::{Map, Value, json};
 
 use super::catalog;
 use crate::runtime::{Action, Change, Controller, Plan, View};
+
+/// No event says that a terminating pod has stopped counting: that is found when something else changes, or after this time
+/// (`--resource-quota-sync-period` of kube-controller-manager).
+const RESYNC: Duration = Duration::from_secs(300);
 
 /// Keeps `status.used` right.
 pub struct Quotas;
@@ -35,8 +41,8 @@ impl Controller for Quotas {
         // Objects count by being there; pods also until they end.
         let changed_weight = match (&change.before, &change.after) {
             (Some(before), Some(after)) => {
-                before["spec"] != after["spec"]
-                    || change.resource == PODS && object::pod_is_terminal(before) != object::pod_is_terminal(after)
+                let ending = |pod: &Object| (object::pod_is_terminal(pod), object::is_deleting(pod));
+                before["spec"] != after["spec"] || change.resource == PODS && ending(before) != ending(after)
             }
             _ => true,
         };
@@ -47,15 +53,19 @@ impl Controller for Quotas {
         view.list(&RESOURCE_QUOTAS, &namespace).map(|quota| ObjectKey::of(quota)).collect()
     }
 
-    fn plan(&mut self, view: &View, key: &ObjectKey, _now: DateTime<Utc>) -> Plan {
+    fn plan(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>) -> Plan {
         let Some(quota) = view.get(&RESOURCE_QUOTAS, key) else { return Plan::default() };
-        let status = json!({"hard": quota["spec"]["hard"], "used": used(view, quota)});
-        if quota["status"] == status {
-            return Plan::default();
+        let status = json!({"hard": quota["spec"]["hard"], "used": used(view, quota, now)});
+        let mut plan = Plan::default();
+        if quota["status"] != status {
+            let mut changed = Value::clone(quota);
+            changed["status"] = status;
+            plan.actions.push(Action::write_status(RESOURCE_QUOTAS, changed));
         }
-        let mut changed = Value::clone(quota);
-        changed["status"] = status;
-        Plan::of(vec![Action::write_status(RESOURCE_QUOTAS, changed)])
+        if view.list(&PODS, &key.namespace).any(|pod| counts_until(pod).is_some_and(|until| now <= until)) {
+            plan.recheck_after(RESYNC);
+        }
+        plan
     }
 }
 
@@ -64,14 +74,14 @@ fn counted() -> impl Iterator<Item = GroupResource> {
 }
 
 /// The usage of everything that the quota limits, in the order of the limits.
-fn used(view: &View, quota: &Object) -> Map<String, Value> {
+fn used(view: &View, quota: &Object, now: DateTime<Utc>) -> Map<String, Value> {
     let hard = quota.pointer("/spec/hard").and_then(Value::as_object);
     let names: Vec<&String> = hard.into_iter().flat_map(Map::keys).collect();
     let namespace = object::namespace(quota);
     let mut sum = ResourceList::new();
     for resource in counted().chain(catalog::customs(view).map(|kind| kind.resource)) {
         for object in view.list(&resource, namespace).filter(|object| in_scope(quota, &resource, object)) {
-            let mut usage = usage(&resource, object);
+            let mut usage = usage(&resource, object, now);
             usage.retain(|name, _| names.contains(&name));
             add(&mut sum, &usage);
         }
