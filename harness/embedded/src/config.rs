@@ -60,6 +60,9 @@ pub struct Config {
     /// The first container of a node that needs an image waits for it up to so long, as for a registry. 0 has all images on all nodes.
     #[serde(default)]
     pub image_pull_milliseconds: u32,
+    /// Each node takes a time of its own, up to so long, to begin with a new pod. With 0 all begin at once.
+    #[serde(default)]
+    pub pod_start_milliseconds: u32,
     /// DNS gives its answers again for so long, also that there is no such name. 0 asks the API each time.
     #[serde(default)]
     pub dns_cache_seconds: u32,
@@ -132,6 +135,7 @@ impl Config {
             min_sync_period_seconds: 0,
             peer_delay_milliseconds: 0,
             image_pull_milliseconds: 0,
+            pod_start_milliseconds: 0,
             dns_cache_seconds: 0,
             seed: 0,
             host_access: false,
@@ -151,6 +155,11 @@ impl Config {
     /// How long an image takes to come to a node at the most.
     pub(crate) fn image_pull(&self) -> Duration {
         Duration::from_millis(self.image_pull_milliseconds.into())
+    }
+
+    /// How long the slowest node takes to begin with a pod.
+    pub(crate) fn pod_start(&self) -> Duration {
+        Duration::from_millis(self.pod_start_milliseconds.into())
     }
 
     pub(crate) fn draw(&self) -> Draw {

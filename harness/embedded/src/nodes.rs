@@ -14,6 +14,7 @@ use embedded_node::agent::NodeAgent;
 use embedded_node::agent::context::{Machine, Node};
 use embedded_node::agent::network::{Attachment, PodNetwork};
 use embedded_node::agent::pulls::Pulls;
+use embedded_node::agent::speed::Speeds;
 use embedded_node::agent::volumes::attached::AttachedVolumes;
 use embedded_node::agent::volumes::host_path::HostPaths;
 use embedded_node::agent::volumes::synced::SyncedFiles;
@@ -70,6 +71,7 @@ impl Nodes {
             synced: Arc::new(SyncedFiles::new(paths.nodes().join("synced"))),
             attached: AttachedVolumes::default(),
             pulls: Pulls::new(config.image_pull(), config.draw(), network.met_delays().clone()),
+            speeds: Speeds { longest: config.pod_start(), draw: config.draw() },
         });
         let nodes = config.nodes.iter().filter_map(|node| {
             let address = IpAddr::V4(indices.get(&node.name)?.address());

@@ -66,6 +66,10 @@ const PEER_DELAY_MILLISECONDS: u32 = 1200;
 /// An image of usual size takes from half a second to this, and most take less than two seconds. Whole systems are to start within a minute.
 const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 
+/// From a pod's binding until its node begins with it, at most. On Kubernetes 1.34 with containerd, containers whose image was there wrote
+/// their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
+const POD_START_MILLISECONDS: u32 = 1000;
+
 /// CoreDNS's default for the names of a cluster, which K3s and EKS leave as it is. Some clusters have 30 s, and recent ones of kubeadm none.
 const DNS_CACHE_SECONDS: u32 = 5;
 
@@ -142,6 +146,7 @@ impl Provider for Embedded {
             config.min_sync_period_seconds = MIN_SYNC_PERIOD_SECONDS;
             config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
             config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
+            config.pod_start_milliseconds = POD_START_MILLISECONDS;
             config.dns_cache_seconds = DNS_CACHE_SECONDS;
             config.seed = wanted.seed.0;
         }

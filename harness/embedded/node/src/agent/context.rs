@@ -17,6 +17,7 @@ use super::env::Lookup;
 use super::network::PodNetwork;
 use super::power::Power;
 use super::pulls::Pulls;
+use super::speed::Speeds;
 use super::volumes::attached::AttachedVolumes;
 use super::volumes::host_path::HostPaths;
 use super::volumes::synced::SyncedFiles;
@@ -40,6 +41,7 @@ pub struct Machine {
     pub synced: Arc<SyncedFiles>,
     pub attached: AttachedVolumes,
     pub pulls: Pulls,
+    pub speeds: Speeds,
 }
 
 /// One node of the cluster.

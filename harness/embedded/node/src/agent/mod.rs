@@ -2,7 +2,7 @@
 //!
 //! - [`worker`]: one task per pod; `sync`: what it starts; `stop`: how it ends; `launch`: one container
 //! - [`status`]: the pod's status, a pure function; [`slot`]: what is known of each container
-//! - [`pulls`]: how long images take to come to a node
+//! - [`pulls`]: how long images take to come to a node; [`speed`]: how quickly nodes start pods
 //! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `images`: the parts of a container's configuration
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
@@ -30,6 +30,7 @@ pub mod pulls;
 mod references;
 mod security;
 pub mod slot;
+pub mod speed;
 pub mod status;
 mod stop;
 mod storage;

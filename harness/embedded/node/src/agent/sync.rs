@@ -117,6 +117,9 @@ impl Worker {
             self.unheard = true;
             return Err(Next::Wait);
         }
+        if Instant::now() < self.due_at {
+            return Err(Next::At(self.due_at));
+        }
         let uid = object::uid(&self.pod).to_owned();
         if volumes::await_binding(self.node.machine.api.as_ref(), &self.pod) {
             self.publish();

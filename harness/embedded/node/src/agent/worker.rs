@@ -69,6 +69,8 @@ pub struct Worker {
     pub(super) pod: Object,
     pub(super) slots: Vec<Slot>,
     pub(super) sandbox: Option<Sandbox>,
+    /// When the node gets to making the sandbox.
+    pub(super) due_at: Instant,
     /// Attempts to make the sandbox that failed.
     pub(super) sandbox_failures: u32,
     pub(super) inbox: mpsc::UnboundedReceiver<Message>,
@@ -124,6 +126,7 @@ impl Worker {
             slot::after_reboot(&mut slots, object::str_at(&pod, "/spec/restartPolicy"), Utc::now());
         }
         Self {
+            due_at: Instant::now() + node.machine.speeds.start_delay(&node.name),
             node,
             slots,
             pod,

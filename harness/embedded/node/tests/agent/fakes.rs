@@ -14,6 +14,7 @@ use embedded_node::agent::NodeAgent;
 use embedded_node::agent::context::{Machine, Node};
 use embedded_node::agent::network::{Attachment, PodNetwork};
 use embedded_node::agent::pulls::Pulls;
+use embedded_node::agent::speed::Speeds;
 use embedded_node::agent::volumes::attached::AttachedVolumes;
 use embedded_node::agent::volumes::host_path::HostPaths;
 use embedded_node::agent::volumes::synced::SyncedFiles;
@@ -201,6 +202,7 @@ impl TestNode {
             synced: Arc::new(SyncedFiles::new(disks.path().join("synced"))),
             attached: AttachedVolumes::default(),
             pulls: Pulls::default(),
+            speeds: Speeds::default(),
         });
         let allocatable = json!({"cpu": "8", "memory": "16Gi"});
         let nodes = [NODE, OTHER_NODE]

@@ -1,0 +1,40 @@
+//! How quickly nodes start pods. Each node has a speed of its own, so that pods that are made at the same time start in an order that
+//! depends on where they run.
+
+use std::time::Duration;
+
+use embedded_apimachinery::delays::Draw;
+
+/// A kubelet looks at this interval whether the volumes of a new pod are mounted, and every pod has one for its service account
+/// (`podAttachAndMountRetryInterval`, pkg/kubelet/volumemanager).
+const SHORTEST: Duration = Duration::from_millis(300);
+
+/// The speeds of the nodes of a cluster.
+#[derive(Debug, Default)]
+pub struct Speeds {
+    /// What the slowest node takes to begin with a pod; with zero all begin at once.
+    pub longest: Duration,
+    pub draw: Draw,
+}
+
+impl Speeds {
+    /// The time from a pod's arrival on this node until its network and volumes are made.
+    pub fn start_delay(&self, node: &str) -> Duration {
+        self.draw.evenly(&format!("start {node}"), SHORTEST.min(self.longest), self.longest)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_node_keeps_a_speed_of_its_own() {
+        let speeds = Speeds { longest: Duration::from_secs(1), draw: Draw { seed: 1 } };
+        let [a, b, a_again] = ["a", "b", "a"].map(|node| speeds.start_delay(node));
+        assert!([a, b].iter().all(|delay| (SHORTEST..=speeds.longest).contains(delay)), "{a:?} {b:?}");
+        assert_ne!(a, b);
+        assert_eq!(a, a_again);
+        assert_eq!(Speeds::default().start_delay("a"), Duration::ZERO);
+    }
+}
