@@ -49,7 +49,8 @@ pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     // Whatever root's is: the cluster has to reach what is made here.
     umask(Mode::from_bits_truncate(0o022));
     give_directories(config, paths)?;
-    give_cgroups(paths)?;
+    // A cluster that ends at this moment removes the groups that all share, while they are empty.
+    give_cgroups(paths).or_else(|_| give_cgroups(paths))?;
     let own = std::env::current_exe().doing(|| "find this program")?;
     let program = show_files(&own, &config.state_dir)?;
     let map = format!("0 {FIRST} {COUNT}\n");
