@@ -246,7 +246,8 @@ async fn nodes_that_stand_still_keep_nothing_alive() -> Outcome {
 /// Kills supervisor and server at once, and waits until the supervisor is dead.
 async fn kill_all(cluster: Handle) -> Outcome {
     send(SIGKILL, supervisor(&cluster)?)?;
-    send(SIGKILL, cluster.info().pid)?;
+    // It may have ended with its supervisor.
+    let _ = send(SIGKILL, cluster.info().pid);
     match cluster.ended().await {
         Err(Error::Died { .. }) => Ok(()),
         other => Err(format!("a killed cluster ended with {other:?}").into()),
@@ -277,7 +278,8 @@ async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
         return Err(format!("the cluster says {reply:?} of itself, not {info:?}").into());
     }
     stop(&sandbox.state_dir(), "a", DEADLINE).await?;
-    Host::look(&sandbox).same_as(&before)
+    // The supervisor exits just after it has removed the cluster's directory.
+    eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
 async fn two_clusters_do_not_disturb_each_other() -> Outcome {

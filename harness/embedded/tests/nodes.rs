@@ -172,7 +172,7 @@ fn workload(app: &str) -> Value {
 
 /// A pod of node-1 that notes each of its runs on disk and in memory, and then each tenth of a second.
 fn noting_pod() -> Value {
-    let script = "echo >> /disk/runs; echo >> /memory/runs; while :; do echo >> /disk/beats; sleep 0.1; done";
+    let script = "echo >> /memory/runs; echo >> /disk/runs; while :; do echo >> /disk/beats; sleep 0.1; done";
     json!({"metadata": {"name": "noting"}, "spec": {
         "nodeName": "node-1",
         "containers": [{"name": "c", "image": "redis:7", "command": ["sh", "-c", script], "volumeMounts": [
@@ -266,14 +266,15 @@ async fn pods_are_started_anew(lab: Lab) -> Outcome {
     lab.pod("the caller to run", "caller", is_ready).await?;
     let called = lab.pod("the called to run", "called", is_ready).await?;
     check(lab.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other")?;
-    lab.until("a run to be noted", PODS, |_| (lab.lines(&before, "memory/runs") == 1).then_some(())).await?;
+    lab.until("a run to be noted", PODS, |_| (lab.lines(&before, "disk/runs") == 1).then_some(())).await?;
 
     lab.admin.stop_node("node-1").await?;
+    // Before the node's controller notices.
+    let now = lab.pod("the pod's object", "noting", |_| true).await?;
+    check(now["status"] == before["status"], "somebody says that the pod is dead")?;
     let beats = lab.lines(&before, "disk/beats");
     check(lab.dial("caller", &called).await? == DialResult::Timeout, "a dead pod is heard of")?;
     check(lab.lines(&before, "disk/beats") == beats, "a dead container goes on")?;
-    let now = lab.pod("the pod's object", "noting", |_| true).await?;
-    check(now["status"] == before["status"], "somebody says that the pod is dead")?;
     check(lab.client.get(&format!("{PODS}/noting/log")).await.is_err(), "a kubelet without power serves logs")?;
 
     lab.admin.return_node("node-1").await?;

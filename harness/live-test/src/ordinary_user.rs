@@ -52,9 +52,19 @@ impl OrdinaryUser {
     /// No copy can be made that the user may run.
     pub fn command(&self, program: &Path) -> io::Result<Command> {
         let copy = self.home.join("program");
-        fs::copy(program, &copy)?;
+        copy_program(program, &copy)?;
         let mut command = Command::new("unshare");
         command.args(["--mount", "--", "sh", "-euc", SCRIPT, "sh"]).arg(&self.home).arg(NAME).arg(copy);
         Ok(command)
     }
+}
+
+/// Copies a program so that it can be run at once. Another process writes the copy: children that other threads start would inherit the
+/// open file from this one, and a file that is open for writing cannot be executed (`ETXTBSY`).
+///
+/// # Errors
+/// `install` cannot be run, or fails.
+pub fn copy_program(program: &Path, copy: &Path) -> io::Result<()> {
+    let status = Command::new("install").args(["--mode", "755"]).arg(program).arg(copy).status()?;
+    status.success().then_some(()).ok_or_else(|| io::Error::other(format!("cannot copy {}", program.display())))
 }

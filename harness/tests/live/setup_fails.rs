@@ -85,7 +85,7 @@ pub fn a_user_without_subordinate_ids_is_told_what_to_do() {
     std::fs::set_permissions(place.folder.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
     // The build folder may be out of others' reach.
     let program = place.path("gauntlet");
-    std::fs::copy(env!("CARGO_BIN_EXE_gauntlet"), &program).expect("a copy");
+    live_test::ordinary_user::copy_program(env!("CARGO_BIN_EXE_gauntlet").as_ref(), &program).expect("a copy");
     let bundled = place.system(|text| text);
     let mut command = std::process::Command::new(program);
     command.args(["run", "--system"]).arg(bundled).current_dir(place.folder.path()).uid(65534).gid(65534);

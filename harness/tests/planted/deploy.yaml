@@ -135,4 +135,4 @@ spec:
               echo "plntprivatekey10"
               echo "-----END PRIVATE KEY-----"
               exec sleep 600
-          readinessProbe: {exec: {command: ["false"]}}
+          readinessProbe: {exec: {command: ["false"]}, timeoutSeconds: 10}

@@ -44,5 +44,5 @@ network:
   promise: network
   restrictedIngress: [cache]
 steadyState:
-  within: 15s
+  within: 25s
 objectives: {}

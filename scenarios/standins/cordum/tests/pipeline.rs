@@ -206,8 +206,11 @@ fn job_that_policy_forbids_is_refused_and_a_stranger_is_not_let_in() {
         let request = request.json(&json!({"topic": topic}));
         runtime.block_on(async { request.send().await.map(|answer| answer.status().as_u16()) })
     };
-    await_that("the gateway serves", Duration::from_secs(10), || post("a-key", "job.fine").map_err(|e| e.to_string()));
-    assert_eq!(post("a-key", "job.fine").unwrap(), 202);
+    // The gateway answers 503 until the safety kernel listens.
+    await_that("a job is accepted", Duration::from_secs(20), || match post("a-key", "job.fine") {
+        Ok(202) => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
     assert_eq!(post("a-key", "job.forbidden").unwrap(), 403);
     assert_eq!(post("a-key", "sys.job.ended").unwrap(), 400);
     assert_eq!(post("another-key", "job.fine").unwrap(), 401);

@@ -250,7 +250,8 @@ async fn commands_are_as_restricted_as_their_container() {
         config.user = user;
         config.capabilities.add = vec!["CHOWN".into(), "KILL".into()];
         let started = runtime.start(&config).await.unwrap();
-        let script = "grep -E 'Cap|NoNewPrivs|^[UG]id|Groups' /proc/self/status; cat /proc/1/comm; hostname; pwd; \
+        let script = "for _ in $(seq 500); do grep -qx sleep /proc/1/comm && break; sleep 0.01; done; \
+                      grep -E 'Cap|NoNewPrivs|^[UG]id|Groups' /proc/self/status; cat /proc/1/comm; hostname; pwd; \
                       grep -c gauntlet/test- /proc/self/cgroup; touch /x 2>/dev/null || echo read-only";
         let (text, exit) = exec(&runtime, id, script, false).await;
         assert_eq!(exit, Ok(0));
