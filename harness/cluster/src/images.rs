@@ -7,7 +7,7 @@
 //! and hooks that a program of the image would answer. Where its work is to end, it ends at once.
 
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
-use gauntlet_core::manifests::workload::PROBES;
+use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::proposal::{ContainerId, answering_ports};
 use gauntlet_core::{lint, pattern};
 use serde_json::{Value, json};
@@ -151,8 +151,12 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], place: Place<'
     let end = place.ends.then(|| ENDS.to_owned());
     let parts = jobs.iter().filter(|part| part.ends() == place.ends).flat_map(part);
     // An image runs in several workloads, and in each it answers on the ports that it has there.
+    let declared: Vec<u16> = container_ports(container).map(|(_, port)| port).collect();
+    // A port that only a probe or a Service names is a mistake where both the container and the contract list others.
+    let is_its =
+        |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
     let ports: Vec<u16> = match place.named {
-        Some(named) if !named.is_empty() => named.iter().copied().collect(),
+        Some(named) if !named.is_empty() => named.iter().copied().filter(is_its).collect(),
         _ => ports.to_vec(),
     };
     let free: Vec<u16> = ports.into_iter().filter(|port| place.ends || place.taken.insert(*port)).collect();
@@ -267,6 +271,21 @@ mod tests {
         let container = &objects[0]["spec"]["template"]["spec"]["containers"][0];
         assert!(listens_on(container, 8443) && !listens_on(container, 9100));
         assert!(!listens_on(&json!({"command": ["redis-server", "--port", "8443"]}), 8443));
+    }
+
+    #[test]
+    fn a_listener_answers_no_probe_on_a_port_that_neither_its_container_nor_the_contract_has() {
+        let container = json!({"name": "web", "image": "web:1", "ports": [{"containerPort": 80}],
+            "livenessProbe": {"httpGet": {"port": 81}}});
+        let object = json!({"kind": "Deployment", "metadata": {"name": "web"},
+            "spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}}}});
+        for (ports, answers) in [("[80]", false), ("[80, 81]", true), ("[]", true)] {
+            let images = format!("[{{name: web, runs: {{listener: {ports}}}}}]");
+            let images: Vec<Image> = gauntlet_core::yaml::parse("images", &images).unwrap();
+            let objects = listening(vec![object.clone()], &images);
+            let container = &objects[0]["spec"]["template"]["spec"]["containers"][0];
+            assert_eq!((listens_on(container, 80), listens_on(container, 81)), (true, answers), "{ports}");
+        }
     }
 
     #[test]
