@@ -21,7 +21,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
-use gauntlet_core::{Check, Error, Finding, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
 use instance::Instance;
 use k8s_openapi::api::core::v1::Pod;
@@ -193,10 +193,16 @@ impl IngressRoute<'_> {
         }
     }
 
-    /// Exceeds the limit once before it is judged: what may come at once hides how much may come each second.
+    /// Exceeds the limit twice without a pause: what may come at once hides how much may come each second, and Traefik forgets a client
+    /// that was silent for a second or two.
     async fn rate(&self, check: &Check, limit: Limit, url: &str) {
-        self.ctx.record(match self.proxy.burst(url, limit.above()).await {
-            Ok(_) => limits(self.ctx, self.proxy, check, limit, url).await,
+        let first = limits(self.ctx, self.proxy, check, limit, url).await;
+        if first.outcome != Outcome::Held {
+            return self.ctx.record(first);
+        }
+        self.ctx.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
+            Ok((Outcome::Broken, finding)) => check.broken(finding),
+            Ok(_) => first,
             Err(message) => check.unknown(Finding::NoAnswer { url: url.to_owned(), message }),
         });
     }
