@@ -59,11 +59,13 @@ pub fn check(history: &History, needed: u64) -> Report {
     report
 }
 
-/// What the last job was told, where none was accepted and it is certain of each that it was not.
+/// What the last refused job was told, where most of the last jobs were certainly not accepted. Earlier ones do not count: the client's
+/// pod may not have been admitted yet.
 pub fn refusal(history: &History) -> Option<&str> {
-    let ended = || history.attempts.iter().filter(|attempt| attempt.completed.is_some());
-    let are_all_refused = ended().all(|attempt| attempt.outcome.is_without_effect());
-    ended().next_back().filter(|_| are_all_refused)?.error.as_deref()
+    const LAST: usize = 20;
+    let last = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some()).take(LAST);
+    let refused = || last().filter(|attempt| attempt.outcome.is_without_effect());
+    refused().next().filter(|_| refused().count() * 2 > last().count())?.error.as_deref()
 }
 
 /// Accepted jobs that have ended in another state than `done`, or later than `within` after their acceptance; `None` where there are

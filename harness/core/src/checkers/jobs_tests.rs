@@ -92,11 +92,17 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 }
 
 #[test]
-fn a_refusal_counts_only_where_every_job_was_refused() {
+fn a_refusal_counts_only_where_most_of_the_last_jobs_were_refused() {
     use Outcome::{Failed, Ok, Unknown};
-    for (outcomes, expected) in
-        [(&[Failed, Failed][..], Some("403")), (&[Ok, Failed], None), (&[Unknown, Failed], None), (&[], None)]
-    {
+    let admitted_late = [[Failed; 30].as_slice(), &[Ok; 20]].concat();
+    for (outcomes, expected) in [
+        (&[Failed, Failed][..], Some("403")),
+        (&[Failed, Failed, Ok], Some("403")),
+        (&[Ok, Failed], None),
+        (&[Unknown, Failed], None),
+        (&admitted_late, None),
+        (&[], None),
+    ] {
         let attempt = |outcome: &Outcome| crate::history::Attempt {
             error: Some("403".to_owned()),
             ..submit("n", "", 0, *outcome)
