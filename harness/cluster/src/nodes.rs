@@ -185,7 +185,8 @@ pub async fn empty(
     }
 }
 
-fn left_on(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
+/// Those of the pods that a drain of this node has to evict.
+pub fn left_on(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
     let here = |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
     let of_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
     let stays = |pod: &Pod| of_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);

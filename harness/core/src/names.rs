@@ -96,6 +96,7 @@ names! {
     ROUTES_ANSWER = "routes-answer",
     SCALES_IN = "scales-in",
     SCALES_OUT = "scales-out",
+    SCALE_UP_PACE = "scale-up-pace",
     SERVED_AGAIN = "served-again",
     SERVED_BY_RELEASE = "served-by-release",
     SERVICE_ANSWERS = "service-answers",

@@ -1,5 +1,6 @@
 //! Evictions made on purpose: one that the budget allows must be granted, and one more than it allows refused.
 
+use super::budgets::selects;
 use crate::workload::now_us;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
@@ -10,10 +11,9 @@ use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::policy::{Budget, Disruption};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::timeline::Action;
-use gauntlet_core::{Error, Subject, manifests};
+use gauntlet_core::{Error, Subject};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -154,15 +154,6 @@ fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot
     promises.find(|promise| deployment.promises().any(|known| known.id.value == promise.value))
 }
 
-/// Whether a budget selects the pod. Without a selector it selects none, with an empty one all of its namespace.
-fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {
-    let selector = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref());
-    let selector = selector.and_then(|selector| serde_json::to_value(selector).ok());
-    let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-    budget.namespace() == pod.namespace()
-        && selector.is_some_and(|selector| manifests::workload::selects(&selector, &labels))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -173,28 +164,6 @@ mod tests {
         assert_eq!(allowed(Disruption::MinAvailable(4), 6), 2);
         assert_eq!(allowed(Disruption::MaxUnavailable(1), 2), 1);
         assert_eq!(allowed(Disruption::MinAvailable(3), 2), 0);
-    }
-
-    #[test]
-    fn budgets_select_pods_by_labels_and_by_expressions() {
-        let pod = json!({"metadata": {"namespace": "shop", "labels": {"app": "web", "tier": "front"}}});
-        let pod: Pod = serde_json::from_value(pod).unwrap();
-        let any_of =
-            |values: &[&str]| json!({"matchExpressions": [{"key": "app", "operator": "In", "values": values}]});
-        for (namespace, selector, expected) in [
-            ("shop", json!({"matchLabels": {"app": "web"}}), true),
-            ("shop", json!({"matchLabels": {"app": "db"}}), false),
-            ("other", json!({"matchLabels": {"app": "web"}}), false),
-            ("shop", any_of(&["db", "web"]), true),
-            ("shop", any_of(&["db"]), false),
-            ("shop", json!({"matchExpressions": [{"key": "tier", "operator": "DoesNotExist"}]}), false),
-            ("shop", json!({}), true),
-            ("shop", json!(null), false),
-        ] {
-            let budget = json!({"metadata": {"namespace": namespace}, "spec": {"selector": selector}});
-            let budget: PodDisruptionBudget = serde_json::from_value(budget).unwrap();
-            assert_eq!(selects(&budget, &pod), expected, "{namespace} {selector}");
-        }
     }
 
     #[test]

@@ -2,10 +2,12 @@
 //!
 //! - [`watch`]: how many members were ready at every moment, and why they went
 //! - [`attempt`]: one eviction that must be refused, one that must be granted
+//! - [`budgets`]: which disruption budgets hold which pods
 //! - [`quorum`]: the scenario about quorums
 //! - [`nodes`]: the scenario for every deployment
 
 pub mod attempt;
+pub mod budgets;
 pub mod nodes;
 pub mod quorum;
 pub mod watch;
@@ -14,7 +16,7 @@ pub use nodes::DrainNodes;
 pub use quorum::DrainQuorum;
 
 use crate::workload::now_us;
-use gauntlet_cluster::nodes::{Emptied, empty};
+use gauntlet_cluster::nodes::{Emptied, empty, left_on};
 use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::disruption::{Drain, DrainResult};
 use gauntlet_core::{Check, Error, Subject};
@@ -26,7 +28,11 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
     let from_us = now_us();
     let result = match empty(ctx.access(), ctx.view(), node, within, ctx.progress()).await? {
         Emptied::Empty(drained) => DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals },
-        Emptied::Late { left } => DrainResult::NotEmpty { left },
+        Emptied::Late { left } => {
+            let snapshot = ctx.view().snapshot();
+            let blocking = budgets::blocking(&snapshot, &left_on(&snapshot.pods, node));
+            blocking.map_or(DrainResult::NotEmpty { left }, |budget| DrainResult::Blocked { budget })
+        }
     };
     let is_empty = matches!(result, DrainResult::Empty { .. });
     let (check, limit_us) = (check.clone().about(Subject::Node(node.to_owned())), within.as_micros() as u64);

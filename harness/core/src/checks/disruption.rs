@@ -172,6 +172,10 @@ pub enum DrainResult {
     NotEmpty {
         left: String,
     },
+    /// A pod was left whose disruption budget allows no eviction although all of its pods are ready: more time would not have helped.
+    Blocked {
+        budget: String,
+    },
 }
 
 impl Drain {
@@ -185,6 +189,9 @@ impl Drain {
             DrainResult::NotEmpty { left } => {
                 let finding = Finding::TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) };
                 self.check.broken(finding).at(self.to_us / 1000)
+            }
+            DrainResult::Blocked { budget } => {
+                self.check.broken(Finding::NoEvictionAllowed { budget: budget.clone() }).at(self.to_us / 1000)
             }
         }
     }

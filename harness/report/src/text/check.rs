@@ -85,7 +85,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::INCOMPLETE_BACKUP_REPORTED => during("no incomplete backup reports success"),
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
         names::JOB_ENDS => format!("{of} ends"),
-        names::JOBS_DONE => "every accepted job is done in time while nothing is wrong".to_owned(),
+        names::JOBS_DONE => "jobs are accepted and done in time while nothing is wrong".to_owned(),
         names::JOBS_END_ONCE => "every accepted job ends once".to_owned(),
         names::LOG_ARCHIVED => format!("the write-ahead log of {of} is archived"),
         names::MAJORITY_SERVED => during(&format!("clients of {of} are served")),
@@ -128,6 +128,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::ROLLBACK_POSSIBLE => format!("a bad release of {of} can be rolled back"),
         names::ROUTES_ANSWER => format!("every route of the Ingress {of} leads to a pod that answers"),
         names::SCALES_IN => format!("the autoscaler of {of} removes pods after the load, down to its minimum"),
+        names::SCALE_UP_PACE => format!("the autoscaler of {of} adds pods at the promised pace"),
         names::SCALES_OUT => format!("the autoscaler of {of} adds pods up to its maximum"),
         names::SERVED_AGAIN => after(&format!("{} served again in time", who(check.subject.as_ref()))),
         names::SERVED_BY_RELEASE => "no pod of the release before still answers".to_owned(),
@@ -318,6 +319,9 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Members { ready, of, quorum, .. } => {
             format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)))
         }
+        Finding::NoEvictionAllowed { budget } => {
+            format!("the disruption budget {budget} allows no eviction although all of its pods are ready")
+        }
         Finding::Drained { evicted, refusals } => {
             format!("{} evicted, {refusals} evictions refused meanwhile", plural(*evicted, "pod"))
         }
@@ -352,6 +356,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Replaced { pods } => format!("others have taken the place of {}", list(pods)),
         Finding::OneZone { zone } => format!("all of its pods are in {zone}"),
         Finding::ScaleDownDisabled => "`selectPolicy: Disabled` lets it remove none".to_owned(),
+        Finding::AddedTooFast { pods, allowed } => format!("{pods} pods at a time when {allowed} were allowed"),
         Finding::LimitedUse(limited) => limited_use(*limited),
         Finding::NotMeasured { message } => message.clone(),
         Finding::BelowMinimum { pods, least } => format!("{pods} pods are left, promised at least {least}"),

@@ -129,6 +129,13 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             format!("the autoscaler of {of} had not added as many pods as it may after {time} under load{seen}")
         }
         (names::SCALES_OUT, finding) => format!("the autoscaler of {of} adds no pods: {}", self::finding(finding)),
+        (names::SCALE_UP_PACE, Finding::TimedOut { after_us, last_seen, .. }) => {
+            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
+            format!("the autoscaler of {of} added too few pods within {time}{seen}")
+        }
+        (names::SCALE_UP_PACE, finding) => {
+            format!("the autoscaler of {of} adds pods faster than promised: {}", self::finding(finding))
+        }
         (names::MAXIMUM_STARTS, Finding::TimedOut { last_seen, .. }) => {
             format!("{of} cannot have as many pods as its autoscaler may add{}", seen(last_seen.as_ref()))
         }
@@ -138,6 +145,9 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::SYMPTOM_GOES, finding) => {
             format!("the symptom `{of}` did not go when its cause was corrected: {}", self::finding(finding))
+        }
+        (names::DRAIN_COMPLETES, blocked @ Finding::NoEvictionAllowed { .. }) => {
+            format!("{of} cannot be drained: {}", self::finding(blocked))
         }
         (names::DRAIN_COMPLETES, Finding::TimedOut { after_us, last_seen, .. }) => {
             format!("{of} was not empty {} after its drain had begun{}", seconds(*after_us), seen(last_seen.as_ref()))
@@ -258,7 +268,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::REPLICAS_PER_PRIMARY, Finding::Value { expected, found }) => {
             format!("the primary {of} has {found} of the {expected} replicas that are promised")
         }
-        (names::JOBS_DONE, Finding::NoAnswer { url, message }) => format!("{of} accepts no job: {url}: {message}"),
+        (names::JOBS_DONE, Finding::NoAnswer { url, message }) => format!("{of} refuses jobs: {url}: {message}"),
         (_, Finding::Value { .. }) => {
             format!("of the backup of {of} it is not so that {}: {}", title(result), detail(result))
         }

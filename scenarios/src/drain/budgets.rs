@@ -1,0 +1,80 @@
+//! Which disruption budgets hold which pods.
+
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::manifests;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::ResourceExt;
+use std::sync::Arc;
+
+/// Whether a budget selects the pod. Without a selector it selects none, with an empty one all of its namespace.
+pub fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {
+    let selector = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref());
+    let selector = selector.and_then(|selector| serde_json::to_value(selector).ok());
+    let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+    budget.namespace() == pod.namespace()
+        && selector.is_some_and(|selector| manifests::workload::selects(&selector, &labels))
+}
+
+/// The name of a budget that keeps one of these pods where it is, however long anybody waits.
+pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
+    let holds_one = |budget: &&Arc<PodDisruptionBudget>| {
+        pods.iter().any(|pod| pod.metadata.deletion_timestamp.is_none() && selects(budget, pod))
+    };
+    snapshot.budgets.iter().filter(holds_one).find(|budget| allows_none(budget)).map(|budget| budget.name_any())
+}
+
+/// Whether it allows no eviction even with all of its pods ready. Where pods are missing, they may be late.
+fn allows_none(budget: &PodDisruptionBudget) -> bool {
+    budget.status.as_ref().is_some_and(|status| {
+        let [expected, healthy, desired] =
+            [status.expected_pods, status.current_healthy, status.desired_healthy].map(Option::unwrap_or_default);
+        expected > 0 && healthy >= expected && desired >= healthy
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{from_value, json};
+
+    #[test]
+    fn budgets_select_pods_by_labels_and_by_expressions() {
+        let pod = json!({"metadata": {"namespace": "shop", "labels": {"app": "web", "tier": "front"}}});
+        let pod: Pod = serde_json::from_value(pod).unwrap();
+        let any_of =
+            |values: &[&str]| json!({"matchExpressions": [{"key": "app", "operator": "In", "values": values}]});
+        for (namespace, selector, expected) in [
+            ("shop", json!({"matchLabels": {"app": "web"}}), true),
+            ("shop", json!({"matchLabels": {"app": "db"}}), false),
+            ("other", json!({"matchLabels": {"app": "web"}}), false),
+            ("shop", any_of(&["db", "web"]), true),
+            ("shop", any_of(&["db"]), false),
+            ("shop", json!({"matchExpressions": [{"key": "tier", "operator": "DoesNotExist"}]}), false),
+            ("shop", json!({}), true),
+            ("shop", json!(null), false),
+        ] {
+            let budget = json!({"metadata": {"namespace": namespace}, "spec": {"selector": selector}});
+            let budget: PodDisruptionBudget = serde_json::from_value(budget).unwrap();
+            assert_eq!(selects(&budget, &pod), expected, "{namespace} {selector}");
+        }
+    }
+
+    #[test]
+    fn a_budget_blocks_only_where_it_lacks_no_pod() {
+        let pods = [Arc::new(from_value(json!({"metadata": {"labels": {"app": "web"}}})).unwrap())];
+        for (app, [expected, healthy, desired], blocks) in [
+            ("web", [3, 3, 3], true),
+            ("web", [1, 1, 2], true),
+            ("web", [3, 3, 2], false),
+            ("web", [3, 2, 2], false),
+            ("web", [0, 0, 0], false),
+            ("db", [3, 3, 3], false),
+        ] {
+            let status = json!({"expectedPods": expected, "currentHealthy": healthy, "desiredHealthy": desired});
+            let budget = json!({"metadata": {"name": "b"}, "spec": {"selector": {"matchLabels": {"app": app}}}, "status": status});
+            let snapshot = Snapshot { budgets: vec![Arc::new(from_value(budget).unwrap())], ..Snapshot::default() };
+            assert_eq!(blocking(&snapshot, &pods).is_some(), blocks, "{app} {status}");
+        }
+    }
+}
