@@ -13,7 +13,7 @@
 //! - [`checks`]: from what a run recorded to results, also later
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`expectation`]: what is expected of every deployment, whatever its contract says
-//! - [`scale_down`]: when an autoscaler removes pods, and whether it did
+//! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that show without a cluster
 //! - [`ingress`]: what an Ingress does other than it says
 //! - [`matrix`]: who was expected to reach whom, and who did
@@ -64,7 +64,7 @@ pub mod problem;
 pub mod proposal;
 pub mod redact;
 pub mod run;
-pub mod scale_down;
+pub mod scaling;
 pub mod scenario;
 pub mod schema1;
 pub mod seed;

@@ -1,10 +1,11 @@
 //! `autoscaler.load`: the pods of every workload that is scaled by its use of CPU look busy, all at once. Each autoscaler has to
 //! add pods up to its maximum, and all of them have to become ready: then quotas, nodes and rules of placement have room.
 
+use super::pace::Course;
 use super::target::{Target, has_autoscaler, micros, targets, timed_out};
-use futures::future::join_all;
-use gauntlet_chaos::load::{LoadPods, Scaled};
-use gauntlet_cluster::startup::{Existing, Problem, Workload, problems};
+use futures::future::{join_all, select_all};
+use gauntlet_chaos::load::LoadPods;
+use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -77,19 +78,24 @@ impl Scenario for AutoscalerLoad {
         }
         let control: Control = Proof::Shown(controls.join("; ")).into();
         let faults = busy.iter().map(|it| LoadPods::new(it.scaled.clone(), &it.autoscaler, it.aim * TIMES)).collect();
+        let watched: Vec<(&Target, Course)> = busy.iter().map(|target| (target, Course::begin())).collect();
+        let follow = watched.iter().map(|(target, course)| Box::pin(course.follow(ctx.view(), target.workload())));
         let observe = async {
-            join_all(busy.iter().map(|target| target.watch(ctx))).await;
+            join_all(watched.iter().map(|(target, course)| target.watch(ctx, course))).await;
             Ok(())
         };
-        ctx.with_faults(faults, &control, observe).await.map(drop)
+        tokio::select! {
+            biased;
+            (never, ..) = select_all(follow.collect::<Vec<_>>()) => match never {},
+            observed = ctx.with_faults(faults, &control, observe) => observed.map(drop),
+        }
     }
 }
 
 impl Target {
-    /// Records whether it adds pods, and whether as many become ready as it may have.
-    async fn watch(&self, ctx: &ScenarioContext) {
-        let Scaled { kind, namespace, name, .. } = &self.scaled;
-        let workload = Workload::new(kind, namespace, name);
+    /// Records whether it adds pods, at which pace, and whether as many become ready as it may have.
+    async fn watch(&self, ctx: &ScenarioContext, course: &Course) {
+        let (name, workload, loaded) = (&self.scaled.name, self.workload(), course.now());
         let (view, progress) = (ctx.view(), ctx.progress());
         let mut growth = Growth::new(self.scaled.replicas);
         let settled = |snapshot: &Snapshot| {
@@ -106,6 +112,7 @@ impl Target {
         }
         let pods = Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods);
         ctx.record(check.held(Finding::AsExpected).with(pods));
+        course.check_pace(ctx, self, loaded);
         if wanted < self.most {
             let slow = NotObserved::SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most };
             return ctx.record(self.check(ctx, names::MAXIMUM_STARTS).unknown(Finding::not_observed(slow)));
@@ -162,6 +169,7 @@ impl Growth {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_cluster::startup::Workload;
 
     #[test]
     fn only_pods_without_room_on_any_node_say_nothing_of_the_deployment() {

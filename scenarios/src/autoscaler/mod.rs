@@ -1,10 +1,12 @@
 //! What autoscalers do.
 //!
 //! - [`load`]: they add pods
+//! - [`pace`]: how fast they do
 //! - [`scale_down`]: they remove them again
 //! - [`target`]: which autoscalers are tried
 
 mod load;
+mod pace;
 mod scale_down;
 mod target;
 

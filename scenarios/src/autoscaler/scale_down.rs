@@ -1,7 +1,7 @@
 //! `autoscaler.scale-down`: pods are busy until autoscalers have added some, and then are not. Each autoscaler has to remove pods
 //! again, down to its minimum: after its stabilization window and as fast as its policies let it, which takes minutes.
 
-use super::target::{Target, has_autoscaler, micros, targets, timed_out};
+use super::target::{Target, has_autoscaler, merged, micros, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
@@ -9,10 +9,10 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::scale_down::{ScaleDown, ScaledDown, first_removal, is_disabled};
+use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
+use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -98,7 +98,7 @@ impl Case {
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
         let mut check = target.check(ctx, names::SCALES_IN).when(Situation::ScaledDown);
         let mut promised = &Value::Null;
-        if let Some((promise, rules)) = promised_rules(ctx.deployment(), &target) {
+        if let Some((promise, rules)) = target.promised_rules(ctx.deployment(), "scaleDown") {
             check.promise = promise.to_owned();
             promised = rules;
         }
@@ -132,7 +132,7 @@ impl Case {
     /// microseconds since 1970.
     async fn watch(&self, ctx: &ScenarioContext) -> Result<Option<u64>, Error> {
         let scaled = &self.target.scaled;
-        let workload = Workload::new(&scaled.kind, &scaled.namespace, &scaled.name);
+        let workload = self.target.workload();
         let has_more = |snapshot: &Snapshot| match workload.counts(snapshot) {
             Some((_, wanted)) if wanted > scaled.replicas => Ok(()),
             _ => Err("no pod was added".to_owned()),
@@ -194,40 +194,5 @@ impl Case {
                 check.broken(timed_out(after, format!("{pods} pods, and its minimum is {least}")))
             }
         }
-    }
-}
-
-/// What the contract says of `spec.behavior.scaleDown`, with the id of the promise.
-fn promised_rules<'a>(deployment: Deployment<'a>, target: &Target) -> Option<(&'a str, &'a Value)> {
-    let is_it = |object: &&ObjectFields| {
-        object.kind.value == "HorizontalPodAutoscaler"
-            && !object.absent
-            && object.name.as_ref().is_none_or(|name| *name == target.autoscaler)
-            && object.namespace.as_ref().is_none_or(|namespace| namespace.value == target.scaled.namespace)
-    };
-    deployment.objects().filter(is_it).find_map(|object| {
-        let rules = [&object.exactly, &object.has].map(|fields| &fields["spec"]["behavior"]["scaleDown"]);
-        Some((object.promise.as_str(), rules.into_iter().find(|rules| rules.is_object())?))
-    })
-}
-
-/// What is deployed, but for what is promised.
-fn merged(deployed: &Value, promised: &Value) -> Value {
-    let fields = [deployed, promised].into_iter().filter_map(Value::as_object).flatten();
-    Value::Object(fields.map(|(name, value)| (name.clone(), value.clone())).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_promise_goes_before_what_is_deployed() {
-        let deployed = json!({"stabilizationWindowSeconds": 0, "selectPolicy": "Min"});
-        let promised = json!({"stabilizationWindowSeconds": 300});
-        let expected = json!({"stabilizationWindowSeconds": 300, "selectPolicy": "Min"});
-        assert_eq!(merged(&deployed, &promised), expected);
-        assert_eq!(merged(&deployed, &Value::Null), deployed);
     }
 }

@@ -5,6 +5,7 @@ use gauntlet_cluster::access::said;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, Finding, Situation, Subject, expectation, lint};
@@ -26,6 +27,8 @@ pub struct Target {
     pub aim: u32,
     pub most: i32,
     pub least: u32,
+    /// `spec.behavior.scaleUp`, or nothing.
+    pub scale_up: Value,
     /// `spec.behavior.scaleDown`, or nothing.
     pub scale_down: Value,
     /// Why its pods can never use as much, where their limits see to that. The load pretends, and would not notice.
@@ -53,8 +56,8 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         };
         let autoscaler = scaler.name().to_owned();
         let least = spec["minReplicas"].as_u64().and_then(|it| u32::try_from(it).ok()).unwrap_or(1);
-        let scale_down = spec["behavior"]["scaleDown"].clone();
-        let target = Target { autoscaler, scaled, aim: aim(spec)?, most, least, scale_down, unreachable };
+        let [scale_up, scale_down] = ["scaleUp", "scaleDown"].map(|direction| spec["behavior"][direction].clone());
+        let target = Target { autoscaler, scaled, aim: aim(spec)?, most, least, scale_up, scale_down, unreachable };
         (replicas > 0 && replicas < most).then_some(target)
     };
     manifests.of_kind("HorizontalPodAutoscaler").filter_map(target).collect()
@@ -75,12 +78,30 @@ fn aim(spec: &Value) -> Option<u32> {
 }
 
 impl Target {
+    pub fn workload(&self) -> Workload {
+        Workload::new(&self.scaled.kind, &self.scaled.namespace, &self.scaled.name)
+    }
+
     /// A check of it, for the contract's promise where there is one.
     pub fn check(&self, ctx: &ScenarioContext, name: &str) -> Check {
         let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.value == self.scaled.name);
         let promise = promised.and_then(|scaler| scaler.promise.as_ref());
         let check = ctx.check(name, promise.map_or(expectation::SCALES.id, |promise| promise.as_str()));
         check.when(Situation::Loaded).about(Subject::workload(&self.scaled.name))
+    }
+
+    /// What the contract says of `scaleUp` or `scaleDown` in `spec.behavior`, with the id of the promise.
+    pub fn promised_rules<'a>(&self, deployment: Deployment<'a>, direction: &str) -> Option<(&'a str, &'a Value)> {
+        let is_it = |object: &&ObjectFields| {
+            object.kind.value == "HorizontalPodAutoscaler"
+                && !object.absent
+                && object.name.as_ref().is_none_or(|name| *name == self.autoscaler)
+                && object.namespace.as_ref().is_none_or(|namespace| namespace.value == self.scaled.namespace)
+        };
+        deployment.objects().filter(is_it).find_map(|object| {
+            let rules = [&object.exactly, &object.has].map(|fields| &fields["spec"]["behavior"][direction]);
+            Some((object.promise.as_str(), rules.into_iter().find(|rules| rules.is_object())?))
+        })
     }
 
     /// Waits until the autoscaler knows what pods use.
@@ -130,6 +151,12 @@ pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), String> {
     deployment.autoscalers().next().map(drop).ok_or_else(|| "it has no HorizontalPodAutoscaler".to_owned())
 }
 
+/// The rules that are deployed, but for what is promised.
+pub fn merged(deployed: &Value, promised: &Value) -> Value {
+    let fields = [deployed, promised].into_iter().filter_map(Value::as_object).flatten();
+    Value::Object(fields.map(|(name, value)| (name.clone(), value.clone())).collect())
+}
+
 pub fn timed_out(after: Duration, last_seen: String) -> Finding {
     Finding::TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) }
 }
@@ -172,5 +199,14 @@ mod tests {
             let found = found(replicas, &spec);
             assert_eq!(found.first().map(|target| target.aim), aim, "{replicas} {spec}");
         }
+    }
+
+    #[test]
+    fn a_promise_goes_before_what_is_deployed() {
+        let deployed = json!({"stabilizationWindowSeconds": 0, "selectPolicy": "Min"});
+        let promised = json!({"stabilizationWindowSeconds": 300});
+        let expected = json!({"stabilizationWindowSeconds": 300, "selectPolicy": "Min"});
+        assert_eq!(merged(&deployed, &promised), expected);
+        assert_eq!(merged(&deployed, &Value::Null), deployed);
     }
 }

@@ -1,13 +1,8 @@
 //! When an autoscaler removes pods once there is less to do, by `spec.behavior.scaleDown`, and whether it did.
-//!
-//! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale, "Configurable scaling behavior".
 
-use crate::manifests::list;
+use super::{LOOKS_EVERY, Policy, is_disabled};
 use serde_json::Value;
 use std::time::Duration;
-
-/// Autoscalers look at their metrics so often, in seconds.
-const LOOKS_EVERY: u64 = 15;
 
 /// An autoscaler may have seen the last need one look before the load ended, and a busy machine measures times badly.
 const TOLERANCE: Duration = Duration::from_secs(30);
@@ -24,15 +19,6 @@ pub struct ScaleDown {
     /// Whether the policy counts that removes least, and not the one that removes most.
     takes_least: bool,
     is_disabled: bool,
-}
-
-/// So many pods, or percent of them, may be removed within a period.
-#[derive(Debug, Clone, PartialEq)]
-struct Policy {
-    is_percent: bool,
-    value: u64,
-    /// In seconds.
-    period: u64,
 }
 
 /// What became of the pods of an autoscaler after the load. Times begin with the end of the load or the last pod that was added.
@@ -54,17 +40,9 @@ impl ScaleDown {
     /// From `spec.behavior.scaleDown`, with the defaults of Kubernetes where it says nothing.
     pub fn of(rules: &Value) -> Self {
         const WINDOW: u64 = 300;
-        let policy = |policy: &Value| {
-            let (value, period) = (policy["value"].as_u64()?, policy["periodSeconds"].as_u64()?);
-            (value > 0).then_some(Policy { is_percent: policy["type"] == "Percent", value, period })
-        };
-        let mut policies: Vec<Policy> = list(rules, "policies").filter_map(policy).collect();
-        if policies.is_empty() {
-            policies.push(Policy { is_percent: true, value: 100, period: 15 });
-        }
         Self {
             window: Duration::from_secs(rules["stabilizationWindowSeconds"].as_u64().unwrap_or(WINDOW)),
-            policies,
+            policies: Policy::all(rules, &[Policy { is_percent: true, value: 100, period: 15 }]),
             takes_least: rules["selectPolicy"] == "Min",
             is_disabled: is_disabled(rules),
         }
@@ -119,11 +97,6 @@ impl ScaleDown {
             _ => is_over.then_some(ScaledDown::TooLate(pods, waited)),
         }
     }
-}
-
-/// Whether these rules let no pod be removed.
-pub fn is_disabled(rules: &Value) -> bool {
-    rules["selectPolicy"] == "Disabled"
 }
 
 /// What there was before the first pod was removed, with the time since when, and the time of the removal.

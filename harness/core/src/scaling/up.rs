@@ -1,0 +1,129 @@
+//! How fast an autoscaler adds pods while it needs its maximum, by `spec.behavior.scaleUp`, and whether it did.
+
+use super::{LOOKS_EVERY, Policy};
+use serde_json::Value;
+use std::time::Duration;
+
+/// Changes are seen later than they are made, and a busy machine measures times badly.
+const TOLERANCE: Duration = Duration::from_secs(10);
+
+/// How an autoscaler adds pods.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ScaleUp {
+    /// The lowest need within this time counts.
+    window: Duration,
+    policies: Vec<Policy>,
+    /// Whether the policy counts that adds least, and not the one that adds most.
+    takes_least: bool,
+}
+
+/// How an autoscaler has left the pace of its rules.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OffPace {
+    /// It went to so many `pods` at a time when no more were `allowed`.
+    TooFast { pods: u32, allowed: u32 },
+    /// It had so many `pods` a time after it had `before`, when there had to be those that are `due`.
+    TooSlow { before: u32, pods: u32, due: u32, after: Duration },
+}
+
+impl ScaleUp {
+    /// From `spec.behavior.scaleUp`, with the defaults of Kubernetes where it says nothing.
+    pub fn of(rules: &Value) -> Self {
+        let defaults =
+            [Policy { is_percent: true, value: 100, period: 15 }, Policy { is_percent: false, value: 4, period: 15 }];
+        Self {
+            window: Duration::from_secs(rules["stabilizationWindowSeconds"].as_u64().unwrap_or(0)),
+            policies: Policy::all(rules, &defaults),
+            takes_least: rules["selectPolicy"] == "Min",
+        }
+    }
+
+    /// The first deviation up to `now`. `course` has each number of pods with the time when it was first seen, and begins before the
+    /// load; at `loaded` the autoscaler had seen that load.
+    pub fn judge(&self, course: &[(Duration, u32)], most: u32, loaded: Duration, now: Duration) -> Option<OffPace> {
+        course.iter().enumerate().find_map(|(step, &(at, pods))| {
+            let since = at.max(loaded + self.window);
+            self.too_fast(&course[..step], at, pods).or_else(|| self.too_slow(course, (since, pods), most, now))
+        })
+    }
+
+    fn too_fast(&self, before: &[(Duration, u32)], at: Duration, pods: u32) -> Option<OffPace> {
+        let (_, first) = *before.first()?;
+        let allowed = self.allowed(|policy| {
+            let period_began = (at + TOLERANCE).saturating_sub(Duration::from_secs(policy.period));
+            pods_at(before, period_began).unwrap_or(first)
+        });
+        (pods > allowed).then_some(OffPace::TooFast { pods, allowed })
+    }
+
+    fn too_slow(
+        &self,
+        course: &[(Duration, u32)],
+        (since, before): (Duration, u32),
+        most: u32,
+        now: Duration,
+    ) -> Option<OffPace> {
+        let longest = self.policies.iter().map(|policy| policy.period).max()?;
+        // A look that comes a moment before the end of the period adds nothing.
+        let after = Duration::from_secs(longest + LOOKS_EVERY) + TOLERANCE;
+        let (pods, due) = (pods_at(course, since + after)?, self.allowed(|_| before).min(most));
+        (since + after <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after })
+    }
+
+    /// The most pods that the policies allow, by how many there were when the period of each began.
+    fn allowed(&self, began_with: impl Fn(&Policy) -> u32) -> u32 {
+        let allowed = self.policies.iter().map(|policy| policy.reaches(began_with(policy).into()));
+        let allowed = if self.takes_least { allowed.min() } else { allowed.max() };
+        allowed.and_then(|pods| pods.try_into().ok()).unwrap_or(u32::MAX)
+    }
+}
+
+fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
+    course.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
+}
+
+impl Policy {
+    /// The most pods that it makes of so many within its period.
+    fn reaches(&self, pods: u64) -> u64 {
+        match self.is_percent {
+            true => pods.saturating_mul(self.value.saturating_add(100)).div_ceil(100),
+            false => pods.saturating_add(self.value),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn pods_come_no_faster_and_no_slower_than_the_policies_say() {
+        let seconds = Duration::from_secs;
+        let doubles = json!({"policies": [{"type": "Percent", "value": 100, "periodSeconds": 15}]});
+        let one_a_minute = json!({"policies": [{"type": "Pods", "value": 1, "periodSeconds": 60}]});
+        let (by_default, least) = (json!(null), json!({"selectPolicy": "Min"}));
+        let patient = json!({"stabilizationWindowSeconds": 60});
+        let fast = |pods, allowed| Some(OffPace::TooFast { pods, allowed });
+        let slow = |before, pods, due| Some(OffPace::TooSlow { before, pods, due, after: seconds(40) });
+        for (rules, course, now, expected) in [
+            (&doubles, &[(0, 2), (20, 4), (35, 8), (50, 10)][..], 200, None),
+            // Every other look comes a moment too early.
+            (&doubles, &[(0, 2), (20, 4), (50, 8), (80, 10)], 80, None),
+            (&doubles, &[(0, 2), (20, 6), (35, 10)], 35, fast(6, 4)),
+            (&by_default, &[(0, 2), (20, 6), (35, 10)], 35, None),
+            (&least, &[(0, 2), (20, 6)], 20, fast(6, 4)),
+            (&doubles, &[(0, 2), (20, 4), (80, 8)], 80, slow(4, 4, 8)),
+            (&doubles, &[(0, 2), (20, 3), (35, 4), (50, 5), (65, 6), (80, 7)], 80, slow(3, 5, 6)),
+            (&doubles, &[(0, 2), (20, 4)], 59, None),
+            (&doubles, &[(0, 2), (80, 4)], 80, slow(2, 2, 4)),
+            (&patient, &[(0, 2), (80, 6), (95, 10)], 95, None),
+            (&one_a_minute, &[(0, 2), (20, 3), (80, 4), (155, 5)], 160, None),
+            (&one_a_minute, &[(0, 2), (20, 3), (35, 4)], 35, fast(4, 3)),
+        ] {
+            let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
+            let judged = ScaleUp::of(rules).judge(&course, 10, seconds(20), seconds(now));
+            assert_eq!(judged, expected, "{rules} {course:?} {now}");
+        }
+    }
+}
