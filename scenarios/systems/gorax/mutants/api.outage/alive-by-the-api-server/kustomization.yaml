@@ -2,6 +2,10 @@
 # again.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: alive-by-the-api-server
+  annotations:
+    gauntlet.test/check: api.outage/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ kind: Kustomization
 metadata:
   name: patient-with-the-api-server
   annotations:
+    gauntlet.test/check: api.outage/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -2,6 +2,10 @@
 # back it hears that no pod is ready, and the Service has none.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: ready-by-the-api-server
+  annotations:
+    gauntlet.test/check: api.outage/unavailability
 resources:
   - ../../../deploy/production
 patches:

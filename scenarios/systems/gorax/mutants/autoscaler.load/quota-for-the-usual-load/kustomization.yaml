@@ -5,6 +5,7 @@ metadata:
   name: quota-for-the-usual-load
   annotations:
     gauntlet.test/breaks: scaling.production
+    gauntlet.test/check: autoscaler.load/maximum-starts
 resources:
   - ../../../deploy/production
   - quota.yaml

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: postgresql.restores-dumps
+    gauntlet.test/check: backup.postgres/backup-restores
 resources:
   - ../../../deploy/production
   - tools.yaml

@@ -2,6 +2,10 @@
 # refuses its pods.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: migration-is-not-admitted
+  annotations:
+    gauntlet.test/check: deployment.ready/job-ends
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: database-in-its-pod
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-data
+    gauntlet.test/check: drain.nodes/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

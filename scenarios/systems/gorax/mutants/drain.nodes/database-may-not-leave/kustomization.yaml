@@ -1,6 +1,10 @@
 # The database has a budget that keeps one pod, and has only one: its node is never empty.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: database-may-not-leave
+  annotations:
+    gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/production
   - budget.yaml

@@ -6,6 +6,7 @@ metadata:
   name: one-budget-counts-both
   annotations:
     gauntlet.test/breaks: availability
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/production
 patches:

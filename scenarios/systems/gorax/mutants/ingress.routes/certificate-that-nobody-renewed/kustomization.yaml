@@ -5,6 +5,7 @@ metadata:
   name: certificate-that-nobody-renewed
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/certificate-fits
 resources:
   - ../../../deploy/production
 patches:

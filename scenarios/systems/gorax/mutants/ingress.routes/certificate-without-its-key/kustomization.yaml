@@ -5,6 +5,7 @@ metadata:
   name: certificate-without-its-key
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/certificate-fits
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: key-without-its-certificate
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/certificate-fits
 resources:
   - ../../../deploy/production
 patches:

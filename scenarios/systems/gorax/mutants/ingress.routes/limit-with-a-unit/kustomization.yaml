@@ -5,6 +5,7 @@ metadata:
   name: limit-with-a-unit
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/rate-limited
 resources:
   - ../../../deploy/production
 patches:

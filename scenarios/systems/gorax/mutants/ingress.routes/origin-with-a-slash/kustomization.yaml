@@ -5,6 +5,7 @@ metadata:
   name: origin-with-a-slash
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/cors-as-set
 resources:
   - ../../../deploy/production
 patches:

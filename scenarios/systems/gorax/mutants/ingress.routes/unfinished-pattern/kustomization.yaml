@@ -5,6 +5,7 @@ metadata:
   name: unfinished-pattern
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/routes-answer
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: yes-is-not-true
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/cors-as-set
 resources:
   - ../../../deploy/production
 patches:

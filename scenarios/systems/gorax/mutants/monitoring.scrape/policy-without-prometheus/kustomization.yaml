@@ -5,6 +5,7 @@ metadata:
   name: policy-without-prometheus
   annotations:
     gauntlet.test/breaks: metrics
+    gauntlet.test/check: monitoring.scrape/target-scraped
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: labels-that-no-namespace-has
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/production
 patches:

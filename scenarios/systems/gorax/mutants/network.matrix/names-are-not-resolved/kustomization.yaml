@@ -5,6 +5,7 @@ metadata:
   name: names-are-not-resolved
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/production
 patches:

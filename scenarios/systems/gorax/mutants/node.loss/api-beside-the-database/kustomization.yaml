@@ -1,6 +1,10 @@
 # Pods of the API must be on the node of the database, to be near it. They are lost together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: api-beside-the-database
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

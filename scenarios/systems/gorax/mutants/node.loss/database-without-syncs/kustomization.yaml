@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-data
+    gauntlet.test/check: node.loss/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

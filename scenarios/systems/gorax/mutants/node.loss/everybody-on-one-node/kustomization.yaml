@@ -1,6 +1,10 @@
 # Affinity where anti-affinity was meant: API and workers seek each other instead of avoiding each other, and all are lost together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: everybody-on-one-node
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -2,6 +2,10 @@
 # warnings.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: liveness-fails-without-end
+  annotations:
+    gauntlet.test/check: pod.kill/no-repeated-warnings
 resources:
   - ../../../deploy/production
 patches:

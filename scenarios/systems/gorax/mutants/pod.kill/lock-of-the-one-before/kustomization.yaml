@@ -2,6 +2,10 @@
 # ever.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: lock-of-the-one-before
+  annotations:
+    gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/production
 patches:

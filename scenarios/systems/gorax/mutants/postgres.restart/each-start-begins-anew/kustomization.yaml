@@ -1,6 +1,10 @@
 # A container that prepares the volume empties it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: each-start-begins-anew
+  annotations:
+    gauntlet.test/check: postgres.restart/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

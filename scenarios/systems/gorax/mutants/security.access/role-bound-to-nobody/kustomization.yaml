@@ -5,6 +5,7 @@ metadata:
   name: role-bound-to-nobody
   annotations:
     gauntlet.test/breaks: rbac
+    gauntlet.test/check: security.access/permissions
 resources:
   - ../../../deploy/production
 patches:

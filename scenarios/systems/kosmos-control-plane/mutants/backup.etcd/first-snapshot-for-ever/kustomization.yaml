@@ -3,7 +3,9 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: mutant
-  annotations: {gauntlet.test/breaks: backup}
+  annotations:
+    gauntlet.test/breaks: backup
+    gauntlet.test/check: backup.etcd/data-restored
 resources:
   - ../../../deploy
 patches:

@@ -2,6 +2,10 @@
 # pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: asks-for-less-than-the-least
+  annotations:
+    gauntlet.test/check: deployment.ready/workload-starts
 resources:
   - ../../../deploy/production
 patches:

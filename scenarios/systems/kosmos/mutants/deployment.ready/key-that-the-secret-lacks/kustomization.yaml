@@ -1,6 +1,10 @@
 # Zeus asks for the password by the name that the variable has, not by that of the Secret's key.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: key-that-the-secret-lacks
+  annotations:
+    gauntlet.test/check: deployment.ready/workload-starts
 resources:
   - ../../../deploy/production
 patches:

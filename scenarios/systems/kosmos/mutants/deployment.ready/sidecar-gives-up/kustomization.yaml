@@ -2,6 +2,10 @@
 # and restarts for ever.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: sidecar-gives-up
+  annotations:
+    gauntlet.test/check: deployment.ready/stays-ready
 resources:
   - ../../../deploy/production
 patches:

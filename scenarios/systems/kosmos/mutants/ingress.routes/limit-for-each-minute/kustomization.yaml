@@ -5,6 +5,7 @@ metadata:
   name: limit-for-each-minute
   annotations:
     gauntlet.test/breaks: edge
+    gauntlet.test/check: ingress.routes/rate-limited
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: middleware-of-no-route
   annotations:
     gauntlet.test/breaks: edge
+    gauntlet.test/check: ingress.routes/rate-limited
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: routes-end-in-their-namespace
   annotations:
     gauntlet.test/breaks: edge
+    gauntlet.test/check: ingress.routes/routes-answer
 resources:
   - ../../../deploy/production
 patches:

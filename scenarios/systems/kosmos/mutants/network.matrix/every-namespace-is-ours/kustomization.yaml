@@ -5,6 +5,7 @@ metadata:
   name: every-namespace-is-ours
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: every-account-may-look
   annotations:
     gauntlet.test/breaks: account.rights
+    gauntlet.test/check: security.access/permissions
 resources:
   - ../../../deploy/production
   - binding.yaml

@@ -5,6 +5,7 @@ metadata:
   name: reads-next-to-the-databases
   annotations:
     gauntlet.test/breaks: account.rights
+    gauntlet.test/check: security.access/permissions
 resources:
   - ../../../deploy/production
   - binding.yaml

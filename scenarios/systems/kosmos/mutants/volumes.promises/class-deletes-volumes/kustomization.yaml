@@ -5,6 +5,7 @@ metadata:
   name: class-deletes-volumes
   annotations:
     gauntlet.test/breaks: storage
+    gauntlet.test/check: volumes.promises/volumes-retained
 resources:
   - ../../../deploy/production
 patches:

@@ -3,7 +3,10 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: mutant
-  annotations: {gauntlet.test/breaks: archive, gauntlet.test/overlay: single}
+  annotations:
+    gauntlet.test/breaks: archive
+    gauntlet.test/overlay: single
+    gauntlet.test/check: backup.postgres/restore-works
 resources:
   - ../../../single
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: jwt-secret-may-be-absent
   annotations:
     gauntlet.test/breaks: troubleshooting.authentication
+    gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:

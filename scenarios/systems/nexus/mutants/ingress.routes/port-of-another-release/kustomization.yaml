@@ -5,6 +5,7 @@ metadata:
   name: port-of-another-release
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/routes-answer
 resources:
   - ../../../deploy/base
 patches:

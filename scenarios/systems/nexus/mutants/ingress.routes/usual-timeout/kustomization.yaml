@@ -5,6 +5,7 @@ metadata:
   name: usual-timeout
   annotations:
     gauntlet.test/breaks: ingress
+    gauntlet.test/check: ingress.routes/websocket-stays
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: labels-of-a-namespace-nobody-set
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: ports-left-out
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/base
 patches:

@@ -1,6 +1,10 @@
 # The Secret for Git is there, and the API asks for a key that it does not have.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: git-token-by-another-key
+  annotations:
+    gauntlet.test/check: deployment.ready/workload-starts
 resources:
   - ../../../deploy/production
 patches:

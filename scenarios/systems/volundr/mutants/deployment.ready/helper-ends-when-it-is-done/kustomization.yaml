@@ -1,6 +1,10 @@
 # A helper copies something into a session and ends. It is no init container, so it is started again and again.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: helper-ends-when-it-is-done
+  annotations:
+    gauntlet.test/check: deployment.ready/stays-ready
 resources:
   - ../../../deploy/production
 patches:

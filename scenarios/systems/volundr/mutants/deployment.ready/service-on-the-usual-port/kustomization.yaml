@@ -5,6 +5,7 @@ metadata:
   name: service-on-the-usual-port
   annotations:
     gauntlet.test/breaks: endpoints
+    gauntlet.test/check: deployment.ready/service-answers
 resources:
   - ../../../deploy/production
 patches:

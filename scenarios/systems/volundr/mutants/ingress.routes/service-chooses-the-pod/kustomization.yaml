@@ -5,6 +5,7 @@ metadata:
   name: service-chooses-the-pod
   annotations:
     gauntlet.test/breaks: events.sticky
+    gauntlet.test/check: ingress.routes/session-affinity
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: way-around-envoy
   annotations:
     gauntlet.test/breaks: network
+    gauntlet.test/check: network.matrix/reachability
 resources:
   - ../../../deploy/production
 patches:

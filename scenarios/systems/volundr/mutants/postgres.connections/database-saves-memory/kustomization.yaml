@@ -5,6 +5,7 @@ metadata:
   name: database-saves-memory
   annotations:
     gauntlet.test/breaks: database.connections
+    gauntlet.test/check: postgres.connections/connections-suffice
 resources:
   - ../../../deploy/production
 patches:

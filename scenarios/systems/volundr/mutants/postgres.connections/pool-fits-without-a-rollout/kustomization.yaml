@@ -5,6 +5,7 @@ metadata:
   name: pool-fits-without-a-rollout
   annotations:
     gauntlet.test/breaks: database.connections
+    gauntlet.test/check: postgres.connections/connections-suffice
 resources:
   - ../../../deploy/production
 patches:

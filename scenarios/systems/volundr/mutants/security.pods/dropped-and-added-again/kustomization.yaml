@@ -5,6 +5,7 @@ metadata:
   name: dropped-and-added-again
   annotations:
     gauntlet.test/breaks: security.pods
+    gauntlet.test/check: security.pods/confinement
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: visitors-need-no-token
   annotations:
     gauntlet.test/breaks: tokens.api
+    gauntlet.test/check: security.tokens/tokens-required
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: class-tied-to-a-node
   annotations:
     gauntlet.test/breaks: storage.shared
+    gauntlet.test/check: volumes.promises/volumes-shared
 resources:
   - ../../../deploy/production
   - class.yaml

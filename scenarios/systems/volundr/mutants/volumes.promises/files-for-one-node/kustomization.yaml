@@ -5,6 +5,7 @@ metadata:
   name: files-for-one-node
   annotations:
     gauntlet.test/breaks: storage.shared
+    gauntlet.test/check: volumes.promises/volumes-shared
 resources:
   - ../../../deploy/production
 patches:
