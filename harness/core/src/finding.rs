@@ -474,6 +474,8 @@ pub enum AlertState {
     On { expression: String },
     /// Prometheus has no rule for it.
     NoRule,
+    /// It reaches the Alertmanager, and only with another severity.
+    OtherSeverity { severity: String, promised: String },
     /// It fires in a replay in which its cause is not there.
     WithoutCause { expression: String },
     /// It fires before its cause has lasted as long as promised.

@@ -9,6 +9,7 @@ use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Error, Finding, names};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -49,17 +50,26 @@ impl Judge<'_> {
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
         for alert in self.monitoring.alerts.iter().filter(|alert| is_about_targets(&alert.expression)) {
             let check = self.check(names::ALERT_FIRES, &alert.name);
-            let has_answered = AtomicBool::new(false);
+            let (has_answered, other) = (AtomicBool::new(false), OnceLock::new());
             let look = async || {
                 let delivered = prometheus.delivered().await?;
                 has_answered.store(true, Ordering::Relaxed);
-                is_delivered(&delivered, alert)
+                match severity(&delivered, alert) {
+                    Some(severity) if severity == alert.severity => Ok(()),
+                    // Another rule of the same name may follow.
+                    Some(severity) => Err(format!("its severity is {}", other.get_or_init(|| severity.to_owned()))),
+                    None => Err(format!("it stays off: {}", alert.expression)),
+                }
             };
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
-            self.ctx.record(match seen {
-                Ok(()) => check.held(Finding::AsExpected),
-                Err(late) if has_answered.into_inner() => check.broken(late.finding(None)),
-                Err(late) => check.unknown(late.finding(None)),
+            self.ctx.record(match (seen, other.into_inner()) {
+                (Ok(()), _) => check.held(Finding::AsExpected),
+                (Err(_), Some(severity)) => {
+                    let state = AlertState::OtherSeverity { severity, promised: alert.severity.clone() };
+                    check.broken(Finding::Alert { state })
+                }
+                (Err(late), None) if has_answered.into_inner() => check.broken(late.finding(None)),
+                (Err(late), None) => check.unknown(late.finding(None)),
             });
         }
     }
@@ -97,16 +107,11 @@ fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
 }
 
-/// Whether the Alertmanager has the alert with the promised severity, by which it would be routed.
-fn is_delivered(delivered: &Value, alert: &Alert) -> Result<(), String> {
+/// The severity with which the Alertmanager has the alert, and by which it would be routed: of several, the promised one.
+fn severity<'a>(delivered: &'a Value, alert: &Alert) -> Option<&'a str> {
     let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
     let own = all.filter(|labels| labels["alertname"] == alert.name.as_str());
-    let severities: Vec<&str> = own.map(|labels| labels["severity"].as_str().unwrap_or("none")).collect();
-    match severities.first() {
-        _ if severities.contains(&alert.severity.as_str()) => Ok(()),
-        Some(other) => Err(format!("its severity is {other}, promised {}", alert.severity)),
-        None => Err(format!("it stays off: {}", alert.expression)),
-    }
+    own.map(|labels| labels["severity"].as_str().unwrap_or("none")).max_by_key(|severity| *severity == alert.severity)
 }
 
 /// What may be names of metrics in an expression.
@@ -158,13 +163,13 @@ mod tests {
 
     #[test]
     fn an_alert_has_to_arrive_with_its_severity() {
-        let delivered = |name: &str, severity: &str| json!([{"labels": {"alertname": name, "severity": severity}}]);
+        let delivered = |name: &str, severity: &str| json!({"labels": {"alertname": name, "severity": severity}});
         for (delivered, expected) in [
-            (delivered("ShopDown", "critical"), Ok(())),
-            (delivered("ShopDown", "info"), Err("its severity is info, promised critical")),
-            (delivered("Other", "critical"), Err("it stays off: shop_up == 0")),
+            (json!([delivered("ShopDown", "critical"), delivered("ShopDown", "info")]), Some("critical")),
+            (json!([delivered("ShopDown", "info")]), Some("info")),
+            (json!([delivered("Other", "critical")]), None),
         ] {
-            assert_eq!(is_delivered(&delivered, &alert()), expected.map_err(str::to_owned));
+            assert_eq!(severity(&delivered, &alert()), expected);
         }
     }
 

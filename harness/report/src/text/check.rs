@@ -439,6 +439,7 @@ fn alert(state: &AlertState) -> String {
     match state {
         AlertState::On { expression } => format!("it is on: {expression}"),
         AlertState::NoRule => "no PrometheusRule has it".to_owned(),
+        AlertState::OtherSeverity { severity, promised } => format!("its severity is {severity}, promised {promised}"),
         AlertState::WithoutCause { expression } => format!("it fires without its cause: {expression}"),
         AlertState::TooEarly { promised_us } => {
             format!("it fires before its cause has lasted for {}", lasting(*promised_us))
