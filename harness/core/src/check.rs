@@ -365,6 +365,7 @@ pub enum Unit {
     Messages,
     Pods,
     Probes,
+    Connections,
 }
 
 impl Unit {
@@ -376,6 +377,7 @@ impl Unit {
             Self::Messages => "messages",
             Self::Pods => "pods",
             Self::Probes => "probes",
+            Self::Connections => "connections",
         }
     }
 }

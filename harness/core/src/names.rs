@@ -148,4 +148,5 @@ names! {
     RESTORE_TIME_AFTER_DELETION = "restore-time-after-deletion",
     RESTORE_TIME_AFTER_VOLUME_LOSS = "restore-time-after-volume-loss",
     SLOWEST_REFUSAL = "slowest-refusal",
+    STREAMS_REOPENED = "streams-reopened",
 }

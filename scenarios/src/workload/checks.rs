@@ -15,7 +15,7 @@ use gauntlet_core::checks::input::{
 use gauntlet_core::contract::objective::{Percent, RequestLimits};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::history::{Attempt, History, OperationGroup};
+use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::proposal::services_of_stores;
 use gauntlet_core::{
@@ -448,6 +448,7 @@ pub fn services_served(
         let expected = (endpoint.replicas > 1 && situation.is_planned()).then(|| Percent(may_fail(&stores, endpoint)));
         let limits = RequestLimits { errors_at_most: limits.errors_at_most.or(expected), ..limits };
         requests_served(ctx, histories, endpoint, (limits, window), check);
+        measure_reopened(ctx, histories, endpoint, window);
         let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());
         if is_judged {
             let limit = objective.and_then(|objective| objective.unavailable_at_most).map_or(limit, |limit| limit.0);
@@ -529,6 +530,22 @@ fn measure_latency(
     for (name, percent) in percentiles.into_iter().filter(|(_, percent)| *percent < 99 || with_p99) {
         let Some(us) = latency::quantile(&times, percent) else { continue };
         let metric = Metric::seconds(name, us as f64 / 1e6);
+        ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
+    }
+}
+
+/// Measures how often the one WebSocket or stream of events that a client keeps broke off and was opened again at once. No request fails
+/// for that, and yet the client misses what was sent meanwhile.
+fn measure_reopened(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
+    let is_its = is_of(endpoint);
+    let attempts = histories.of(SERVICES).into_iter().flat_map(|history| &history.attempts);
+    let mut lasting = attempts
+        .filter(|attempt| matches!(attempt.op, Operation::WebSocket { .. } | Operation::EventStream { .. }))
+        .filter(|attempt| is_its(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us))
+        .peekable();
+    if lasting.peek().is_some() {
+        let reopened = lasting.filter(|attempt| attempt.reply == Some(Reply::Reopened)).count();
+        let metric = Metric::new(names::STREAMS_REOPENED, reopened as f64, Unit::Connections);
         ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
     }
 }

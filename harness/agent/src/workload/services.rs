@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Chain, Result};
+use futures::TryFutureExt;
 use gauntlet_core::history::{Operation, OperationGroup, Reply};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, StatusCode};
@@ -182,25 +183,24 @@ impl ServicesWorkload {
             _ => Operation::HttpProbe { target },
         };
         let id = recorder.invoke(process, &group, operation)?;
+        let written = |()| Reply::WriteAndRead;
         let completion = match scheme {
             "grpc" | "grpcs" if keeps => self.check_kept(&service).await,
             "grpc" | "grpcs" => self.check(&service, None).await,
             "tcp" => self.connect(&address_of(&service.url, service.address)).await,
-            "ws" | "wss" => self.in_time(Reply::WebSocket, self.streams.ping(&service, keeps)).await,
-            "sse" | "sses" => {
-                self.in_time(Reply::EventStream, self.streams.listen(&self.endless, &service, keeps)).await
-            }
-            "redis" => self.in_time(Reply::WriteAndRead, self.store_clients.redis(&service, keeps)).await,
-            "sentinel" => self.in_time(Reply::WriteAndRead, self.store_clients.sentinel(&service, keeps)).await,
-            "nats" => self.in_time(Reply::WriteAndRead, self.store_clients.nats(&service, keeps)).await,
+            "ws" | "wss" => self.in_time(self.streams.ping(&service, keeps)).await,
+            "sse" | "sses" => self.in_time(self.streams.listen(&self.endless, &service, keeps)).await,
+            "redis" => self.in_time(self.store_clients.redis(&service, keeps).map_ok(written)).await,
+            "sentinel" => self.in_time(self.store_clients.sentinel(&service, keeps).map_ok(written)).await,
+            "nats" => self.in_time(self.store_clients.nats(&service, keeps).map_ok(written)).await,
             _ => self.get(&service, keeps).await,
         };
         recorder.complete(id, completion)
     }
 
-    async fn in_time(&self, reply: Reply, work: impl Future<Output = Result<()>>) -> Completion {
+    async fn in_time(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
         match timeout(self.timeout, work).await {
-            Ok(Ok(())) => Completion::ok(reply),
+            Ok(Ok(reply)) => Completion::ok(reply),
             Ok(Err(error)) => unserved(error.chain(), format!("{error:#}")),
             Err(_) => self.too_late(),
         }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures::{SinkExt, StreamExt};
+use gauntlet_core::history::Reply;
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
 use tokio::sync::Mutex;
@@ -42,14 +43,14 @@ impl Streams {
     ///
     /// # Errors
     /// Why there is none.
-    pub async fn ping(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
+    pub async fn ping(&self, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
         let open = async || {
             let mut socket = open_socket(&self.tls, service).await?;
             ping(&mut socket).await?;
             Ok::<_, anyhow::Error>(socket)
         };
         if !keeps {
-            return open().await.map(drop);
+            return open().await.map(|_| Reply::WebSocket);
         }
         let kept = self.sockets.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
@@ -59,17 +60,18 @@ impl Streams {
             Some(socket) => ping(socket).await.is_ok(),
             None => false,
         };
+        let reply = if old.is_some() && !is_open { Reply::Reopened } else { Reply::WebSocket };
         *kept = if is_open { old } else { Some(open().await?) };
-        Ok(())
+        Ok(reply)
     }
 
     /// Whether a stream of events is open: the one that is kept, or a new one.
     ///
     /// # Errors
     /// Why there is none.
-    pub async fn listen(&self, client: &Client, service: &ServiceConfig, keeps: bool) -> Result<()> {
+    pub async fn listen(&self, client: &Client, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
         if !keeps {
-            return open_events(client, service).await.map(drop);
+            return open_events(client, service).await.map(|_| Reply::EventStream);
         }
         let kept = self.events.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
@@ -78,8 +80,9 @@ impl Streams {
             Some(stream) => is_open(stream).await,
             None => false,
         };
+        let reply = if old.is_some() && !is_open { Reply::Reopened } else { Reply::EventStream };
         *kept = if is_open { old } else { Some(open_events(client, service).await?) };
-        Ok(())
+        Ok(reply)
     }
 }
 
@@ -182,8 +185,10 @@ mod tests {
             }
         });
         let streams = Streams::new(Tls::of(&[]));
-        for (keeps, expected) in [(true, 1), (true, 1), (true, 2), (false, 3), (false, 4)] {
-            streams.ping(&service, keeps).await.unwrap();
+        for (keeps, expected, is_reopened) in
+            [(true, 1, false), (true, 1, false), (true, 2, true), (false, 3, false), (false, 4, false)]
+        {
+            assert_eq!(streams.ping(&service, keeps).await.unwrap() == Reply::Reopened, is_reopened);
             assert_eq!(opened.load(Ordering::SeqCst), expected);
         }
         server.abort();

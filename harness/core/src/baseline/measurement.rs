@@ -120,7 +120,7 @@ impl Kind {
             Unit::Seconds => Some(Self::Time),
             Unit::Percent => Some(Self::Share),
             Unit::Writes | Unit::Messages => Some(Self::Count),
-            Unit::Pods | Unit::Probes => None,
+            Unit::Pods | Unit::Probes | Unit::Connections => None,
         }
     }
 }

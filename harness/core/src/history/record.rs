@@ -114,6 +114,8 @@ pub enum Reply {
     },
     WebSocket,
     EventStream,
+    /// A WebSocket or a stream of events that was kept had broken off, and a new one is open.
+    Reopened,
     WriteAndRead,
     Connect,
 }

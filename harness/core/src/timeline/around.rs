@@ -116,6 +116,7 @@ fn said(reply: &Reply) -> String {
         Reply::GrpcHealth { code } => format!("gRPC status {code}"),
         Reply::WebSocket => "pong".to_owned(),
         Reply::EventStream => "open".to_owned(),
+        Reply::Reopened => "broke off, and open again".to_owned(),
         Reply::WriteAndRead => "as it was written".to_owned(),
         Reply::Connect => "connected".to_owned(),
     }
