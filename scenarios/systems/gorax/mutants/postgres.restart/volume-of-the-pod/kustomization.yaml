@@ -1,6 +1,10 @@
 # The database has a volume that goes with its pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: volume-of-the-pod
+  annotations:
+    gauntlet.test/check: postgres.restart/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

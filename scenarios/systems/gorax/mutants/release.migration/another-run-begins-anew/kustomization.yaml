@@ -5,6 +5,7 @@ metadata:
   name: another-run-begins-anew
   annotations:
     gauntlet.test/breaks: workflows
+    gauntlet.test/check: release.migration/jobs-end-once
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: nobody-tries-again
   annotations:
     gauntlet.test/breaks: kubernetes.replaces-pods
+    gauntlet.test/check: release.migration/migration-completes
 resources:
   - ../../../deploy/production
 patches:

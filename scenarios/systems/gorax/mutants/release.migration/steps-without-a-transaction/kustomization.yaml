@@ -5,6 +5,7 @@ metadata:
   name: steps-without-a-transaction
   annotations:
     gauntlet.test/breaks: kubernetes.replaces-pods
+    gauntlet.test/check: release.migration/migration-completes
 resources:
   - ../../../deploy/production
 patches:

@@ -18,4 +18,4 @@ patches:
         value: {name: JOB_CONFIRM_FIRST, value: "true"}
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: {name: JOB_DURATION_MS, value: "1000"}
+        value: {name: JOB_DURATION_MS, value: "8000"}

@@ -5,6 +5,7 @@ metadata:
   name: database-in-its-pod
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-data
+    gauntlet.test/check: release.restart/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

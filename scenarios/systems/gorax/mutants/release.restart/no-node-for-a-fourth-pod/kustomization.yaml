@@ -6,6 +6,7 @@ metadata:
   name: no-node-for-a-fourth-pod
   annotations:
     gauntlet.test/breaks: updates
+    gauntlet.test/check: release.restart/steady-state
 resources:
   - ../../../deploy/production
 patches:

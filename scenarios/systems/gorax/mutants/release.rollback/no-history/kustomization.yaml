@@ -5,6 +5,7 @@ metadata:
   name: no-history
   annotations:
     gauntlet.test/breaks: updates
+    gauntlet.test/check: release.rollback/rollback-possible
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: another-database
   annotations:
     gauntlet.test/breaks: workflows
+    gauntlet.test/check: release.upgrade/jobs-end-once
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: api-under-another-name
   annotations:
     gauntlet.test/breaks: kubernetes.upgrades
+    gauntlet.test/check: release.upgrade/served-by-release
 resources:
   - ../../../deploy/production
 patches:

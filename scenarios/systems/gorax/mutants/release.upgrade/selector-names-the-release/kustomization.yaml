@@ -5,6 +5,7 @@ metadata:
   name: selector-names-the-release
   annotations:
     gauntlet.test/breaks: kubernetes.upgrades
+    gauntlet.test/check: release.upgrade/manifests-accepted
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: settings-that-nobody-made
   annotations:
     gauntlet.test/breaks: kubernetes.upgrades
+    gauntlet.test/check: release.upgrade/workload-starts
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: start-takes-from-the-living
   annotations:
     gauntlet.test/breaks: workflows
+    gauntlet.test/check: worker.loss/jobs-end-once
 resources:
   - ../../../deploy/production
 patches:

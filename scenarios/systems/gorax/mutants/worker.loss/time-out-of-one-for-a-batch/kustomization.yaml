@@ -21,4 +21,4 @@ patches:
         value: {name: JOB_VISIBILITY_MS, value: "1500"}
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: {name: JOB_DURATION_MS, value: "400"}
+        value: {name: JOB_DURATION_MS, value: "600"}

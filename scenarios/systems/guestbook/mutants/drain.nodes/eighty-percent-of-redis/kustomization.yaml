@@ -5,6 +5,7 @@ metadata:
   name: eighty-percent-of-redis
   annotations:
     gauntlet.test/breaks: kubernetes.drains
+    gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: followers-ready-with-their-leader
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-serving
+    gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/production
 patches:

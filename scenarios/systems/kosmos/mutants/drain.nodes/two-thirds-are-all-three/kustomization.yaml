@@ -5,6 +5,7 @@ metadata:
   name: two-thirds-are-all-three
   annotations:
     gauntlet.test/breaks: upgrade
+    gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/production
   - budget.yaml

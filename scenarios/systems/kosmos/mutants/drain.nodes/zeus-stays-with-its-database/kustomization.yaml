@@ -1,6 +1,10 @@
 # Zeus runs on the node of PostgreSQL, for speed: whoever drains that node stops all three pods at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: zeus-stays-with-its-database
+  annotations:
+    gauntlet.test/check: drain.nodes/always-a-pod
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # An update of Zeus stops all three pods before it starts new ones, which take ten seconds.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: zeus-stops-all-at-once
+  annotations:
+    gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/production
 patches:

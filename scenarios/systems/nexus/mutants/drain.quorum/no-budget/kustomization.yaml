@@ -5,6 +5,7 @@ metadata:
   name: no-budget
   annotations:
     gauntlet.test/breaks: availability
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/base
 patches:

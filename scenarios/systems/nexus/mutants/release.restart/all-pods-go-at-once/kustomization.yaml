@@ -2,6 +2,10 @@
 # takes longer.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: all-pods-go-at-once
+  annotations:
+    gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/base
 patches:

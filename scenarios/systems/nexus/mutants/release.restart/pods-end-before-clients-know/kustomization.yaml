@@ -2,6 +2,10 @@
 # have gone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: pods-end-before-clients-know
+  annotations:
+    gauntlet.test/check: release.restart/few-requests-fail
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: budget-counts-sessions-too
   annotations:
     gauntlet.test/breaks: availability
+    gauntlet.test/check: drain.quorum/eviction-refused
 resources:
   - ../../../deploy/production
 patches:

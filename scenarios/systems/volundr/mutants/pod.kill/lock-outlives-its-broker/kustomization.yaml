@@ -2,6 +2,10 @@
 # behind, and the next broker refuses to start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: lock-outlives-its-broker
+  annotations:
+    gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # Replicas are ready only while the database answers: when its pod is replaced, all of them are taken out of the Service at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: replicas-ready-with-the-database
+  annotations:
+    gauntlet.test/check: pod.kill/unavailability
 resources:
   - ../../../deploy/production
 patches:

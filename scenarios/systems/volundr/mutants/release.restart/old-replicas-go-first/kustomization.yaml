@@ -2,6 +2,10 @@
 # has no say in rollouts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: old-replicas-go-first
+  annotations:
+    gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/production
 patches:
