@@ -1,7 +1,8 @@
-//! Whether autoscalers add pods as fast as the contract says, and no faster. Without such a promise only the cluster's controller would
-//! be tried.
+//! Whether autoscalers add pods as fast as the contract says, and no faster. Without such a promise nothing is checked:
+//! that would only test the cluster's controller.
 
-use super::target::{Target, merged, timed_out};
+use super::target::{Target, merged, micros, timed_out};
+use crate::workload::now_us;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::View;
 use gauntlet_core::scaling::is_disabled;
@@ -61,12 +62,15 @@ impl Course {
         check.promise = promise.to_owned();
         self.note(ctx.view(), &target.workload());
         let rules = ScaleUp::of(&merged(&target.scale_up, rules));
-        let judged = rules.judge(&self.steps(), target.most.unsigned_abs(), loaded, self.now());
-        ctx.record(match judged {
+        let (steps, most, now) = (self.steps().clone(), target.most.unsigned_abs(), self.now());
+        ctx.record(match rules.judge(&steps, most, loaded, now) {
+            // Its next step may still come in time. The check of the maximum says that nobody waited for it.
+            None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,
             None => check.held(Finding::AsExpected),
             Some(OffPace::TooFast { pods, allowed }) => check.broken(Finding::AddedTooFast { pods, allowed }),
-            Some(OffPace::TooSlow { before, pods, due, after }) => {
-                check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}")))
+            Some(OffPace::TooSlow { before, pods, due, after, at }) => {
+                let at_ms = now_us().saturating_sub(micros(now - at)) / 1000;
+                check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
             }
         });
     }

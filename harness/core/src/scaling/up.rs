@@ -22,8 +22,8 @@ pub struct ScaleUp {
 pub enum OffPace {
     /// It went to so many `pods` at a time when no more were `allowed`.
     TooFast { pods: u32, allowed: u32 },
-    /// It had so many `pods` a time after it had `before`, when there had to be those that are `due`.
-    TooSlow { before: u32, pods: u32, due: u32, after: Duration },
+    /// Within the time `after`, which ended `at` that time of the course, it went from `before` to `pods`; `due` were promised.
+    TooSlow { before: u32, pods: u32, due: u32, after: Duration, at: Duration },
 }
 
 impl ScaleUp {
@@ -66,8 +66,9 @@ impl ScaleUp {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
         // A look that comes a moment before the end of the period adds nothing.
         let after = Duration::from_secs(longest + LOOKS_EVERY) + TOLERANCE;
-        let (pods, due) = (pods_at(course, since + after)?, self.allowed(|_| before).min(most));
-        (since + after <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after })
+        let at = since + after;
+        let (pods, due) = (pods_at(course, at)?, self.allowed(|_| before).min(most));
+        (at <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after, at })
     }
 
     /// The most pods that the policies allow, by how many there were when the period of each began.
@@ -105,7 +106,8 @@ mod tests {
         let (by_default, least) = (json!(null), json!({"selectPolicy": "Min"}));
         let patient = json!({"stabilizationWindowSeconds": 60});
         let fast = |pods, allowed| Some(OffPace::TooFast { pods, allowed });
-        let slow = |before, pods, due| Some(OffPace::TooSlow { before, pods, due, after: seconds(40) });
+        let slow =
+            |before, pods, due| Some(OffPace::TooSlow { before, pods, due, after: seconds(40), at: seconds(60) });
         for (rules, course, now, expected) in [
             (&doubles, &[(0, 2), (20, 4), (35, 8), (50, 10)][..], 200, None),
             // Every other look comes a moment too early.
