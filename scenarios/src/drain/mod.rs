@@ -30,7 +30,11 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
         Emptied::Empty(drained) => DrainResult::Empty { evicted: drained.evicted.len(), refusals: drained.refusals },
         Emptied::Late { left } => {
             let snapshot = ctx.view().snapshot();
-            let blocking = budgets::blocking(&snapshot, &left_on(&snapshot.pods, node));
+            let mut pods = left_on(&snapshot.pods, node);
+            // A budget with a number of pods does not know of those that have not been made.
+            let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
+            pods.retain(|pod| !incomplete().any(|workload| workload.pods(&snapshot).any(|own| own == pod)));
+            let blocking = budgets::blocking(&snapshot, &pods);
             blocking.map_or(DrainResult::NotEmpty { left }, |budget| DrainResult::Blocked { budget })
         }
     };
