@@ -59,13 +59,13 @@ pub fn check(history: &History, needed: u64) -> Report {
     report
 }
 
-/// What the last refused job was told, where most of the last jobs were certainly not accepted. Earlier ones do not count: the client's
-/// pod may not have been admitted yet.
+/// What the last refused job was told, where most jobs were certainly not accepted. Those before the first accepted one do not count: the
+/// client's pod may not have been admitted yet.
 pub fn refusal(history: &History) -> Option<&str> {
-    const LAST: usize = 20;
-    let last = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some()).take(LAST);
-    let refused = || last().filter(|attempt| attempt.outcome.is_without_effect());
-    refused().next().filter(|_| refused().count() * 2 > last().count())?.error.as_deref()
+    let first = history.attempts.iter().position(|attempt| attempt.is_ok()).unwrap_or(0);
+    let ended = || history.attempts[first..].iter().filter(|attempt| attempt.completed.is_some());
+    let refused = || ended().filter(|attempt| attempt.outcome.is_without_effect());
+    refused().next_back().filter(|_| refused().count() * 2 > ended().count())?.error.as_deref()
 }
 
 /// Accepted jobs that have ended in another state than `done`, or later than `within` after their acceptance; `None` where there are

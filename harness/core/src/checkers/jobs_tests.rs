@@ -92,12 +92,12 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 }
 
 #[test]
-fn a_refusal_counts_only_where_most_of_the_last_jobs_were_refused() {
+fn a_refusal_counts_only_where_most_jobs_were_refused() {
     use Outcome::{Failed, Ok, Unknown};
     let admitted_late = [[Failed; 30].as_slice(), &[Ok; 20]].concat();
     for (outcomes, expected) in [
         (&[Failed, Failed][..], Some("403")),
-        (&[Failed, Failed, Ok], Some("403")),
+        (&[Ok, Failed, Failed], Some("403")),
         (&[Ok, Failed], None),
         (&[Unknown, Failed], None),
         (&admitted_late, None),
