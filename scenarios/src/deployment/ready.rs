@@ -146,7 +146,7 @@ fn confirm_start(ctx: &ScenarioContext) {
     }
 }
 
-/// A stand-in answers probes on any port; whether the real program does, and its pods become ready, it cannot tell.
+/// A stand-in may answer probes on a port that no container declares; whether the real program does, and its pods become ready, it cannot tell.
 fn tell_undeclared_probes(ctx: &ScenarioContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
