@@ -5,6 +5,7 @@ metadata:
   name: confirmed-before-the-work
   annotations:
     gauntlet.test/breaks: workflows
+    gauntlet.test/check: release.restart/jobs-end-once
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: time-out-of-one-for-a-batch
   annotations:
     gauntlet.test/breaks: workflows
+    gauntlet.test/check: worker.loss/jobs-end-once
 resources:
   - ../../../deploy/production
 patches:
@@ -21,4 +22,4 @@ patches:
         value: {name: JOB_VISIBILITY_MS, value: "1500"}
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: {name: JOB_DURATION_MS, value: "600"}
+        value: {name: JOB_DURATION_MS, value: "900"}

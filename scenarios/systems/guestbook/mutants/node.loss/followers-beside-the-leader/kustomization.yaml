@@ -5,6 +5,7 @@ metadata:
   name: followers-beside-the-leader
   annotations:
     gauntlet.test/breaks: kubernetes.keeps-serving
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

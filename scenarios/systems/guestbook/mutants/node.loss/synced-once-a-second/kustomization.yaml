@@ -6,6 +6,7 @@ metadata:
   name: synced-once-a-second
   annotations:
     gauntlet.test/breaks: entries
+    gauntlet.test/check: node.loss/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: volume-beside-the-data
   annotations:
     gauntlet.test/breaks: entries
+    gauntlet.test/check: node.loss/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

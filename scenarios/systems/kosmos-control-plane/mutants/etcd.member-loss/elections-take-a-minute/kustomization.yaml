@@ -3,7 +3,9 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: mutant
-  annotations: {gauntlet.test/breaks: members}
+  annotations:
+    gauntlet.test/breaks: members
+    gauntlet.test/check: etcd.member-loss/served-again
 resources:
   - ../../../deploy
 patches:

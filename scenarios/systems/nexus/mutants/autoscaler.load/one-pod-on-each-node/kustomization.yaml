@@ -5,6 +5,7 @@ metadata:
   name: one-pod-on-each-node
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: autoscaler.load/maximum-starts
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: scaling-out-disabled
   annotations:
     gauntlet.test/breaks: scaling
+    gauntlet.test/check: autoscaler.load/scales-out
 resources:
   - ../../../deploy/base
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: never-restarted
   annotations:
     gauntlet.test/breaks: troubleshooting.probes
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/base
 patches:

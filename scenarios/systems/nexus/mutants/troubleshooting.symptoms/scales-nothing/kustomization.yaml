@@ -5,6 +5,7 @@ metadata:
   name: scales-nothing
   annotations:
     gauntlet.test/breaks: troubleshooting.scaling
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/base
 patches:
