@@ -1,6 +1,10 @@
 # Whatever can runs on the node of PostgreSQL, for speed: all three pods of Zeus are lost with that node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: everything-near-the-database
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

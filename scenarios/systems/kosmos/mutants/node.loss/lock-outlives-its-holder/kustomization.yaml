@@ -2,6 +2,10 @@
 # starts again on a node that was lost finds the lock taken, by itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: lock-outlives-its-holder
+  annotations:
+    gauntlet.test/check: node.loss/steady-state
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: claim-of-any-class
   annotations:
     gauntlet.test/breaks: troubleshooting.claim
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
   - class.yaml

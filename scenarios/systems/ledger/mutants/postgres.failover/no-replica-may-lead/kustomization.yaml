@@ -3,7 +3,9 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: mutant
-  annotations: {gauntlet.test/breaks: failover}
+  annotations:
+    gauntlet.test/breaks: failover
+    gauntlet.test/check: postgres.failover/replica-takeover
 resources:
   - ../../../deploy
 patches:
