@@ -1,6 +1,10 @@
 # Pods wait for a collector of their logs to release them, which nobody has deployed. Those that were replaced never end.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: node.isolation/none-left-over
 resources:
   - ../../../deploy/production
 patches:

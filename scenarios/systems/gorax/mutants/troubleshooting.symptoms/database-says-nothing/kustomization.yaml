@@ -5,6 +5,7 @@ metadata:
   name: database-says-nothing
   annotations:
     gauntlet.test/breaks: troubleshooting.database
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
 patches:

@@ -6,6 +6,7 @@ metadata:
   name: image-is-never-pulled
   annotations:
     gauntlet.test/breaks: troubleshooting.image
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: limits-refuse-what-no-node-has
   annotations:
     gauntlet.test/breaks: troubleshooting.pending
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
   - limits.yaml

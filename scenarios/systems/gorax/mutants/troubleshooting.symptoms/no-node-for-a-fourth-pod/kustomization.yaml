@@ -6,6 +6,7 @@ metadata:
   name: no-node-for-a-fourth-pod
   annotations:
     gauntlet.test/breaks: troubleshooting.image
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: workers-of-another-release
   annotations:
     gauntlet.test/breaks: troubleshooting.workers
+    gauntlet.test/check: troubleshooting.symptoms/symptom-shows
 resources:
   - ../../../deploy/production
   - workers.yaml

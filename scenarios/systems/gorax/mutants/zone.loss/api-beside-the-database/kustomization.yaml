@@ -1,6 +1,10 @@
 # Pods of the API must be in the zone of the database, to be near it. They are lost together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: zone.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # Traffic between zones costs money, so API and workers are spread over nodes of one zone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: zone.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: zones
+    gauntlet.test/check: zone.loss/spread-over-zones
 resources:
   - ../../../deploy/production
 patches:

@@ -1,9 +1,11 @@
-# A pool that cannot reach the primary tries again after a minute, whoever is the primary by then.
+# A pool that cannot reach the primary tries again after two minutes, whoever is the primary by then.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: mutant
-  annotations: {gauntlet.test/breaks: failover}
+  annotations:
+    gauntlet.test/breaks: failover
+    gauntlet.test/check: postgres.node-failover/served-again
 resources:
   - ../../../deploy
 patches:

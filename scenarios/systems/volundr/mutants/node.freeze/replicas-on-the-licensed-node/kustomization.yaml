@@ -1,6 +1,10 @@
 # The licence is for one node, and the replicas may run nowhere else.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: node.freeze/replaced-elsewhere
 resources:
   - ../../../deploy/production
 patches:

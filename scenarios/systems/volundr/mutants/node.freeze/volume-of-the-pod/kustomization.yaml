@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   annotations:
     gauntlet.test/breaks: database.external
+    gauntlet.test/check: node.freeze/acknowledged-writes
 resources:
   - ../../../deploy/production
 patches:

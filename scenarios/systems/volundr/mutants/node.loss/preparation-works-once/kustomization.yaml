@@ -2,6 +2,10 @@
 # are still there.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: node.loss/steady-state
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # Replicas are placed where the database is, for short ways: they are lost together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # Replicas share a cache on the disk of a node, so wherever the first one is, the others are.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/production
 patches:
