@@ -43,6 +43,9 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
             let _ = writeln!(text, "\tlimit {name} {{\n\t\t{}\n\t}}", rules::rate_over(kilobytes_per_second));
         }
     }
+    if fault.effect == Effect::Cut {
+        add_unanswered(&mut text);
+    }
     text.push_str("\tchain judge {\n");
     add_rules(&mut text, fault, "ip saddr @from ip daddr @to", "there", way);
     if fault.both_ways {
@@ -62,6 +65,29 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
     }
     text.push_str("}\n");
     text
+}
+
+/// Keeps a connection unanswered that a Service has sent into a cut, also when the Service has other endpoints by then.
+///
+/// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first, for two minutes
+/// (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table, which keeps no entry for a packet that is dropped. So
+/// such connections are remembered in a set, and their packets are dropped before a Service chooses again.
+fn add_unanswered(text: &mut String) {
+    let key = "ipv4_addr . inet_service . ipv4_addr . inet_service";
+    let _ = writeln!(text, "\tset unanswered {{\n\t\ttype {key}\n\t\tflags dynamic, timeout\n\t\ttimeout 2m\n\t}}");
+    for hook in ["prerouting", "output"] {
+        let _ = writeln!(text, "\tchain unanswered-{hook} {{\n\t\ttype filter hook {hook} priority -150");
+        let connection = "ip saddr . tcp sport . ip daddr . tcp dport";
+        let _ = writeln!(text, "\t\tct state new {connection} @unanswered drop\n\t}}");
+    }
+}
+
+/// The rules that fill the set of [`add_unanswered`].
+fn remember_unanswered(fault: &TrafficFault, parties: &str) -> Vec<String> {
+    let connection = "ct original ip saddr . ct original proto-src . ct original ip daddr . ct original proto-dst";
+    let is_opened = "meta l4proto tcp ct state new ct status dnat";
+    let rule = |ports| format!("{is_opened} {parties} {ports}add @unanswered {{ {connection} }}");
+    rules::ports(fault).into_iter().filter(|_| fault.effect == Effect::Cut).map(rule).collect()
 }
 
 /// Replaces the parties of a fault; its counters go on.
@@ -88,7 +114,7 @@ pub fn remove(name: &str) -> String {
 
 fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, limit: &str, way: Option<&Way>) {
     let rules = match way {
-        None => rules::drops(fault, parties, &format!("name {limit}")),
+        None => [remember_unanswered(fault, parties), rules::drops(fault, parties, &format!("name {limit}"))].concat(),
         Some(Way { mark, .. }) => {
             let pods = format!("ip saddr {POD_CIDR} ip daddr {POD_CIDR}");
             let rule = |ports| format!("{parties} {pods} {ports}counter name seen meta mark set {mark:#x}");

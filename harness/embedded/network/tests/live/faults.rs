@@ -1,6 +1,6 @@
 //! Faults between pods that really talk.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::{NETWORK_POLICIES, PODS};
@@ -58,6 +58,37 @@ pub async fn a_cut_parts_those_who_are_named_and_nobody_else_until_it_is_healed(
     assert_eq!(tcp(&a, at(&b, 80), SOON).await, Seen::Open);
     assert!(standing.works(SOON).await, "what was sent again did not arrive");
     assert!(cluster.network.counters("one").await.is_err());
+    cluster.stop().await;
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+pub async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
+    let cluster = Cluster::start().await;
+    let [a, b, client] = three(&cluster).await;
+    for pod in [&a, &b] {
+        serve(pod, &[53], &[]).await;
+    }
+    let service = Ipv4Addr::new(10, 96, 0, 20);
+    let web = SocketAddr::from((service, 80));
+    let until_open = async || {
+        let begun = Instant::now();
+        while tcp(&client, web, NEVER).await != Seen::Open {
+            assert!(begun.elapsed() < SOON, "the Service leads nowhere");
+        }
+    };
+    cluster.serve("web", service, &[b.address]);
+    until_open().await;
+    cluster.network.disturb("lost", cut(pod("client"), pod("b"))).await.unwrap();
+    let from = client.clone();
+    let early = tokio::spawn(async move { tcp(&from, web, SOON * 6).await });
+    let begun = Instant::now();
+    while cluster.network.counters("lost").await.unwrap().dropped == 0 {
+        assert!(begun.elapsed() < SOON, "no SYN was dropped");
+    }
+    cluster.set_endpoints("web", &[a.address]);
+    until_open().await;
+    // Its SYN is sent again after one and three seconds at the latest.
+    assert!(tokio::time::timeout(Duration::from_secs(4), early).await.is_err(), "it went to another pod");
     cluster.stop().await;
 }
 

@@ -18,6 +18,7 @@ live_test::main![
     basics::the_host_is_not_changed_and_a_sweep_leaves_nothing,
     basics::a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_next,
     faults::a_cut_parts_those_who_are_named_and_nobody_else_until_it_is_healed,
+    faults::a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it,
     faults::a_cut_may_be_one_way_and_of_some_ports_only,
     faults::nodes_are_cut_with_their_pods_and_only_then_with_probes,
     faults::a_cut_follows_a_pod_that_comes_back_with_another_address,
