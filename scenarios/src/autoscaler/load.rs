@@ -1,7 +1,8 @@
 //! `autoscaler.load`: the pods of every workload that is scaled by its use of CPU look busy, all at once. Each autoscaler has to
 //! add pods up to its maximum, and all of them have to become ready: then quotas, nodes and rules of placement have room.
 
-use super::pace::Course;
+use super::pace;
+use super::replicas::ReplicaHistory;
 use super::target::{Target, has_autoscaler, micros, targets, timed_out};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
@@ -78,10 +79,11 @@ impl Scenario for AutoscalerLoad {
         }
         let control: Control = Proof::Shown(controls.join("; ")).into();
         let faults = busy.iter().map(|it| LoadPods::new(it.scaled.clone(), &it.autoscaler, it.aim * TIMES)).collect();
-        let watched: Vec<(&Target, Course)> = busy.iter().map(|target| (target, Course::begin())).collect();
-        let follow = watched.iter().map(|(target, course)| Box::pin(course.follow(ctx.view(), target.workload())));
+        // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
+        let watched: Vec<_> = busy.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
+        let follow = watched.iter().map(|(_, history)| Box::pin(history.follow(ctx.view())));
         let observe = async {
-            join_all(watched.iter().map(|(target, course)| target.watch(ctx, course))).await;
+            join_all(watched.iter().map(|(target, history)| target.watch(ctx, history))).await;
             Ok(())
         };
         tokio::select! {
@@ -94,8 +96,8 @@ impl Scenario for AutoscalerLoad {
 
 impl Target {
     /// Records whether it adds pods, at which pace, and whether as many become ready as it may have.
-    async fn watch(&self, ctx: &ScenarioContext, course: &Course) {
-        let (name, workload, loaded) = (&self.scaled.name, self.workload(), course.now());
+    async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
+        let (name, workload, loaded) = (&self.scaled.name, self.workload(), history.now());
         let (view, progress) = (ctx.view(), ctx.progress());
         let mut growth = Growth::new(self.scaled.replicas);
         let settled = |snapshot: &Snapshot| {
@@ -112,7 +114,7 @@ impl Target {
         }
         let pods = Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods);
         ctx.record(check.held(Finding::AsExpected).with(pods));
-        course.check_pace(ctx, self, loaded);
+        pace::check(ctx, self, history, loaded);
         if wanted < self.most {
             let slow = NotObserved::SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most };
             return ctx.record(self.check(ctx, names::MAXIMUM_STARTS).unknown(Finding::not_observed(slow)));

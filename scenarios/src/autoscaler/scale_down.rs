@@ -1,11 +1,11 @@
 //! `autoscaler.scale-down`: pods are busy until autoscalers have added some, and then are not. Each autoscaler has to remove pods
 //! again, down to its minimum: after its stabilization window and as fast as its policies let it, which takes minutes.
 
+use super::replicas::ReplicaHistory;
 use super::target::{Target, has_autoscaler, merged, micros, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
-use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -19,7 +19,6 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// So many times the use that an autoscaler aims at: enough for further pods, and few of them.
 const TIMES: u32 = 4;
@@ -145,8 +144,8 @@ impl Case {
             ctx.record(self.check.unknown(Finding::not_observed(none)));
             return Ok(None);
         }
-        let ended_us = now_us();
-        let (judged, course) = self.await_removal(ctx, &workload).await;
+        let (ended_us, history) = (now_us(), ReplicaHistory::begin(workload));
+        let judged = self.await_removal(ctx, &history).await;
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
         ctx.record(match judged {
             Ok(_) if is_needed => self.check.unknown(Finding::not_observed(NotObserved::PodsStillNeeded)),
@@ -154,30 +153,19 @@ impl Case {
             Err(late) => self.check.unknown(Finding::message(late.message)),
         });
         let after_us = |(_, removed): (_, Duration)| micros(removed);
-        Ok(first_removal(&course).map(after_us).map(|after| ended_us.saturating_add(after)))
+        Ok(first_removal(&history.steps()).map(after_us).map(|after| ended_us.saturating_add(after)))
     }
 
-    /// What becomes of the pods from now on, with how many there were to be at which time.
-    async fn await_removal(
-        &self,
-        ctx: &ScenarioContext,
-        workload: &Workload,
-    ) -> (Result<ScaledDown, Error>, Vec<(Duration, u32)>) {
-        let (ended, least) = (Instant::now(), self.target.least);
-        let mut course: Vec<(Duration, u32)> = Vec::new();
+    /// What becomes of the pods since the history began.
+    async fn await_removal(&self, ctx: &ScenarioContext, history: &ReplicaHistory) -> Result<ScaledDown, Error> {
+        let least = self.target.least;
         let judge = |snapshot: &Snapshot| {
-            let now = ended.elapsed();
-            let wanted = workload.counts(snapshot).and_then(|(_, wanted)| u32::try_from(wanted).ok());
-            // Right after a change nobody has acted upon it.
-            let wanted = wanted.ok_or_else(|| "its number of pods is changing".to_owned())?;
-            if course.last().is_none_or(|(_, last)| *last != wanted) {
-                course.push((now, wanted));
-            }
-            self.rules.judge(&course, least, now).ok_or_else(|| format!("{wanted} pods, and its minimum is {least}"))
+            let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
+            let judged = self.rules.judge(&history.steps(), least, history.now());
+            judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {least}"))
         };
-        let what = format!("the autoscaler of {} to remove pods", workload.name);
-        let judged = ctx.view().until(&what, LONGEST, ctx.progress(), judge).await;
-        (judged, course)
+        let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
+        ctx.view().until(&what, LONGEST, ctx.progress(), judge).await
     }
 
     fn result(&self, seen: ScaledDown) -> CheckResult {
