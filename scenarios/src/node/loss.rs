@@ -1,7 +1,8 @@
 //! `node.loss`, `node.freeze`, `node.isolation`: the node whose loss hurts most is stopped, stands still or is cut off until the
 //! cluster has noticed, and comes back. They need no contract.
 
-use super::outage::{hardest, lose};
+use super::choice::hardest;
+use super::outage::lose;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;

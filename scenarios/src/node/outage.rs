@@ -153,34 +153,6 @@ fn left_over(workloads: &[Workload], snapshot: &Snapshot) -> Vec<String> {
     workloads.iter().filter_map(of_workload).collect()
 }
 
-/// The group of nodes whose loss leaves most Services with several replicas without a pod; of several, the one that takes all
-/// replicas of most workloads, then most stores as a whole, then most pods of the deployment, and of these the first.
-pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
-    let snapshot = ctx.view().snapshot();
-    let pods: Vec<_> = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).collect();
-    let runs_on = |pod: &Pod, nodes: &[String]| node_of(pod).is_some_and(|node| nodes.contains(node));
-    let count = |nodes: &[String]| pods.iter().filter(|pod| runs_on(pod, nodes)).count();
-    let is_all_of = |nodes: &[String], endpoint: &Endpoint| {
-        let mut behind = pods.iter().filter(|pod| is_behind(endpoint, pod)).peekable();
-        behind.peek().is_some() && behind.all(|pod| runs_on(pod, nodes))
-    };
-    let replicated = || ctx.endpoints.iter().filter(|endpoint| endpoint.replicas > 1);
-    let deployment = ctx.deployment();
-    let members = deployment.stores().filter_map(|store| deployment.workload(&store.workload.value));
-    let stores: Vec<Vec<Arc<Pod>>> = members.map(|workload| ready::pods_of(workload, &snapshot)).collect();
-    // Workers have no Service.
-    let serving = ctx.workloads.iter().filter(|workload| workload.is_serving());
-    let replicas: Vec<Vec<Arc<Pod>>> = serving.map(|workload| workload.pods(&snapshot).cloned().collect()).collect();
-    let losses = |nodes: &[String]| {
-        let services = replicated().filter(|endpoint| is_all_of(nodes, endpoint)).count();
-        let is_lost = |pods: &&Vec<Arc<Pod>>| !pods.is_empty() && pods.iter().all(|pod| runs_on(pod, nodes));
-        let workloads = replicas.iter().filter(|pods| pods.len() > 1).filter(is_lost).count();
-        (services, workloads, stores.iter().filter(is_lost).count(), count(nodes))
-    };
-    let groups = groups.iter().map(|nodes| (losses(nodes), nodes.as_slice()));
-    groups.filter(|((.., count), _)| *count > 0).rev().max_by_key(|(losses, _)| *losses).map(|(_, nodes)| nodes)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,7 +1,8 @@
 //! `zone.loss`: all nodes of the zone whose loss hurts most are stopped until the cluster has noticed, and come back. It needs no
 //! contract.
 
-use super::outage::{hardest, lose};
+use super::choice::hardest;
+use super::outage::lose;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::lost::{ZONE, zones};
 use gauntlet_cluster::startup::Workload;

@@ -1,0 +1,83 @@
+//! Which nodes a scenario takes away: those whose loss hurts the deployment most.
+
+use super::outage::{is_behind, node_of};
+use gauntlet_cluster::ready;
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use std::sync::Arc;
+
+/// The group of nodes whose loss leaves most Services with several replicas without a pod; of several, the one that takes all
+/// replicas of most workloads, then most stores as a whole, then most pods of the deployment, and of these the first. `None` where no
+/// group has a pod of the deployment.
+pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
+    Placement::of(ctx).hardest(groups)
+}
+
+/// The node of each of some pods; `None` for one that has none yet.
+type Nodes = Vec<Option<String>>;
+
+/// Where the pods of a deployment are.
+struct Placement {
+    /// Of each Service with several replicas.
+    services: Vec<Nodes>,
+    /// Of each workload with several pods: workers have no Service.
+    workloads: Vec<Nodes>,
+    stores: Vec<Nodes>,
+    all: Nodes,
+}
+
+impl Placement {
+    fn of(ctx: &ScenarioContext) -> Self {
+        let (snapshot, deployment) = (ctx.view().snapshot(), ctx.deployment());
+        let pods = || ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
+        let services = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas > 1);
+        let serving = ctx.workloads.iter().filter(|workload| workload.is_serving());
+        let members = deployment.stores().filter_map(|store| deployment.workload(&store.workload.value));
+        Self {
+            services: services.map(|endpoint| nodes_of(pods().filter(|pod| is_behind(endpoint, pod)))).collect(),
+            workloads: serving.map(|it| nodes_of(it.pods(&snapshot))).filter(|nodes| nodes.len() > 1).collect(),
+            stores: members.map(|workload| nodes_of(ready::pods_of(workload, &snapshot).iter())).collect(),
+            all: nodes_of(pods()),
+        }
+    }
+
+    fn hardest<'a>(&self, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
+        let losses = |group: &[String]| {
+            let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
+            let whole = |each: &[Nodes]| each.iter().filter(|it| !it.is_empty() && it.iter().all(is_lost)).count();
+            let pods = self.all.iter().filter(|node| is_lost(node)).count();
+            (whole(&self.services), whole(&self.workloads), whole(&self.stores), pods)
+        };
+        let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
+        groups.filter(|((.., pods), _)| *pods > 0).rev().max_by_key(|(losses, _)| *losses).map(|(_, group)| group)
+    }
+}
+
+fn nodes_of<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Nodes {
+    pods.map(|pod| node_of(pod).cloned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_whole_service_counts_before_a_workload_a_store_and_the_number_of_pods() {
+        // A letter for each pod, which is its node; `-` has none.
+        let nodes = |pods: &str| pods.chars().map(|node| (node != '-').then(|| node.to_string())).collect::<Nodes>();
+        let groups = ["a", "b", "c"].map(|node| vec![node.to_owned()]);
+        for (service, workload, store, all, expected) in [
+            ("cc", "bb", "a", "aaabbcc", Some("c")),
+            ("ac", "bb", "a", "aaabbc", Some("b")),
+            ("c-", "bb", "a", "aaabbc-", Some("b")),
+            ("ab", "ab", "c", "aabbc", Some("c")),
+            ("ab", "ab", "", "abb", Some("b")),
+            ("bc", "bc", "", "bc", Some("b")),
+            ("", "", "", "d-", None),
+        ] {
+            let [services, workloads, stores] = [service, workload, store].map(|pods| vec![nodes(pods)]);
+            let chosen = Placement { services, workloads, stores, all: nodes(all) }.hardest(&groups);
+            assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
+        }
+    }
+}
