@@ -24,7 +24,7 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::config::{Config, ServiceConfig};
-use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal};
+use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, was_not_processed};
 use super::recorder::{Completion, Recorder};
 use super::runner::Workers;
 use super::store_clients::StoreClients;
@@ -234,13 +234,25 @@ impl ServicesWorkload {
     }
 
     /// A server without the health protocol has answered, too. One that says that it is unavailable serves nobody.
+    ///
+    /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings ("transparent
+    /// retries", gRFC A6). Otherwise no server could shut down without failing calls.
     async fn check(&self, service: &ServiceConfig, kept: Option<Channel>) -> Completion {
         let channel = match kept.map_or_else(|| self.tls.channel(service), Ok) {
             Ok(channel) => channel,
             Err(error) => return Completion::failed(error.to_string()),
         };
-        let mut client = HealthClient::new(channel);
-        match timeout(self.timeout, client.check(HealthCheckRequest::default())).await {
+        let call = |channel| async { HealthClient::new(channel).check(HealthCheckRequest::default()).await };
+        let called = async {
+            match call(channel).await {
+                Err(status) if was_not_processed(Chain::new(&status)) => match self.tls.channel(service) {
+                    Ok(anew) => call(anew).await,
+                    Err(_) => Err(status),
+                },
+                answer => answer,
+            }
+        };
+        match timeout(self.timeout, called).await {
             Ok(Ok(answer)) if answer.get_ref().status() == ServingStatus::NotServing => {
                 Completion::failed("it says NOT_SERVING")
             }
@@ -393,6 +405,47 @@ mod tests {
             for (service, (_, outcome, error)) in services.iter().flat_map(|it| [it; 3]).zip(found) {
                 assert_eq!(outcome, expected, "{}: {error:?}", service.url);
             }
+        }
+    }
+
+    /// Takes one connection over HTTP/2, waits for a request, and says GOAWAY with this code and without having processed any.
+    async fn go_away(listener: &tokio::net::TcpListener, code: u8) -> TcpStream {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        const PREFACE: usize = 24;
+        let (headers, settings, goaway) = (1, 4, 7);
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.write_all(&[0, 0, 0, settings, 0, 0, 0, 0, 0]).await.unwrap();
+        stream.read_exact(&mut [0; PREFACE]).await.unwrap();
+        let mut head = [0; 9];
+        while head[3] != headers {
+            stream.read_exact(&mut head).await.unwrap();
+            stream.read_exact(&mut vec![0; usize::from(head[1]) << 8 | usize::from(head[2])]).await.unwrap();
+        }
+        stream.write_all(&[0, 0, 8, goaway, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, code]).await.unwrap();
+        stream
+    }
+
+    #[tokio::test]
+    async fn only_a_call_that_a_graceful_shutdown_left_unprocessed_is_sent_again_and_only_once() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let (no_error, internal_error) = (0, 2);
+        for (codes, expected) in [
+            (vec![no_error], Outcome::Ok),
+            (vec![no_error, no_error], Outcome::Unknown),
+            (vec![internal_error], Outcome::Unknown),
+        ] {
+            let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+            let (service, said) = (grpc_at(&bound), codes.clone());
+            let server = tokio::spawn(async move {
+                let mut open = Vec::new();
+                for code in said {
+                    open.push(go_away(&bound, code).await);
+                }
+                http_server::serve(bound, listener::router(), CancellationToken::new()).await
+            });
+            let found = outcomes(&[service], PATIENT_MS).await;
+            assert_eq!(found[0].1, expected, "{codes:?}: {found:?}");
+            server.abort();
         }
     }
 
