@@ -84,6 +84,11 @@ pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationTok
     stop
 }
 
+/// A token that is cancelled a second before that of [`drained`]: time enough to tell clients to close their connections.
+pub fn leaving(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
+    drained(shutdown, drain.saturating_sub(Duration::from_secs(1)))
+}
+
 /// When somebody has last connected.
 #[derive(Clone)]
 pub struct LastClient(Arc<watch::Sender<Instant>>);

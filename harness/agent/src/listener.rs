@@ -70,6 +70,7 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
     let (last, drain) = (LastClient::default(), settings::millis("DRAIN_MS", DRAIN_MS)?);
     let shutdown = lifecycle::shutdown_on_signal()?;
     let stop = lifecycle::drained_of_clients(&shutdown, drain, last.clone());
+    let leaving = lifecycle::leaving(&shutdown, drain);
     if let Some(variable) = &args.does_jobs {
         tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown));
     }
@@ -81,6 +82,7 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         }
         (None, None) => router(),
     };
+    let router = http_server::closing_connections(router, leaving);
     tracing::info!(ports = ?args.ports, "a stand-in that only answers");
     if args.ports.is_empty() {
         stop.cancelled().await;

@@ -40,12 +40,12 @@ pub struct Common {
     pub shutdown: CancellationToken,
     /// Time to stop serving: a while after `shutdown`, once no client is sent here any more.
     pub stop: CancellationToken,
-    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections, so that none is closed under a request.
-    pub leaving: CancellationToken,
     pub health: Arc<Health>,
     pub metrics: Arc<Metrics>,
+    pub last_client: LastClient,
     startup: Duration,
-    last_client: LastClient,
+    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections, so that none is closed under a request.
+    leaving: CancellationToken,
 }
 
 impl Common {
@@ -58,7 +58,7 @@ impl Common {
         let drain = millis("DRAIN_MS", 2000)?;
         let last_client = LastClient::default();
         let stop = lifecycle::drained_of_clients(&shutdown, drain, last_client.clone());
-        let leaving = lifecycle::drained(&shutdown, drain.saturating_sub(Duration::from_secs(1)));
+        let leaving = lifecycle::leaving(&shutdown, drain);
         Ok(Self {
             instance: env("HOSTNAME").unwrap_or_else(|| format!("process-{}", std::process::id())),
             shutdown,
@@ -170,7 +170,8 @@ impl Common {
         let last_client = self.last_client.clone();
         let listener = http_server::bind(address).await?.tap_io(move |_| last_client.arrived());
         tracing::info!(%address, "serving HTTP");
-        http_server::serve(listener, router, self.stop.clone()).await
+        http_server::serve(listener, http_server::closing_connections(router, self.leaving.clone()), self.stop.clone())
+            .await
     }
 }
 

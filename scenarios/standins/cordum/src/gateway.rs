@@ -4,11 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use axum::http::{HeaderValue, header};
 use axum::middleware::map_response;
 use axum::response::Response;
 use gauntlet_agent::settings::{millis, required};
-use tokio_util::sync::CancellationToken;
 
 use crate::common::Common;
 use crate::gateway_api::{self, Gateway};
@@ -32,9 +30,9 @@ pub async fn run(common: &Common) -> Result<()> {
         safety: SafetyClient::from_env()?,
         metrics: common.metrics.clone(),
     };
-    let (delay, leaving) = (millis("ANSWER_DELAY_MS", 0)?, common.leaving.clone());
-    let finish = map_response(move |answer| finished(answer, delay, leaving.clone()));
-    let api = gateway_api::router(Arc::new(gateway)).layer(finish).merge(common.health.router());
+    let delay = millis("ANSWER_DELAY_MS", 0)?;
+    let delay = map_response(move |answer| delayed(answer, delay));
+    let api = gateway_api::router(Arc::new(gateway)).layer(delay).merge(common.health.router());
     tokio::try_join!(
         common.serve(common.address("HTTP_ADDR", 8081)?, api),
         common.serve(common.address("METRICS_ADDR", 9092)?, common.metrics.router()),
@@ -43,13 +41,9 @@ pub async fn run(common: &Common) -> Result<()> {
     Ok(())
 }
 
-/// An answer after its delay. Shortly before the end of the gateway it is the last on its connection.
-async fn finished(mut answer: Response, delay: Duration, leaving: CancellationToken) -> Response {
+async fn delayed(answer: Response, delay: Duration) -> Response {
     if !delay.is_zero() {
         tokio::time::sleep(delay).await;
-    }
-    if leaving.is_cancelled() {
-        answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     answer
 }

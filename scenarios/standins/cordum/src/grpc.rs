@@ -5,8 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use futures::StreamExt;
+use gauntlet_agent::http_server;
 use tonic::service::Routes;
 use tonic::transport::Server;
+use tonic::transport::server::TcpIncoming;
 use tonic_health::ServingStatus;
 use tonic_health::server::{HealthReporter, health_reporter};
 
@@ -23,10 +26,12 @@ const FINISH: Duration = Duration::from_secs(3);
 pub async fn serve(common: &Common, address: SocketAddr, add: impl FnOnce(Routes) -> Routes) -> Result<()> {
     let (reporter, health) = health_reporter();
     tokio::spawn(follow(common.health.clone(), reporter));
+    let incoming = TcpIncoming::from(http_server::bind(address).await?).with_nodelay(Some(true));
+    let incoming = incoming.inspect(|_| common.last_client.arrived());
     tracing::info!(%address, "serving gRPC");
     let served = Server::builder()
         .add_routes(add(Routes::new(health)))
-        .serve_with_shutdown(address, common.stop.clone().cancelled_owned());
+        .serve_with_incoming_shutdown(incoming, common.stop.clone().cancelled_owned());
     let too_late = async {
         common.stop.cancelled().await;
         tokio::time::sleep(FINISH).await;

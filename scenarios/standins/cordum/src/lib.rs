@@ -27,7 +27,7 @@
 //! | `HEALTH_GRACE_MS` | all | how long a dependency may be gone before health says so (60000) |
 //! | `STARTUP_DEADLINE_MS` | all | how long to try to reach what is needed, before ending with exit code 1 (60000) |
 //! | `STARTUP_DELAY_MS` | all | how long it takes before anything else happens (0) |
-//! | `DRAIN_MS` | all | how long to go on serving after TERM (2000), and up to 6 s more while HTTP clients still connect |
+//! | `DRAIN_MS` | all | how long to go on serving after TERM (2000), and up to 6 s more while clients still connect |
 //! | `HTTP_ADDR`, `METRICS_ADDR`, `GRPC_ADDR` | all | listen elsewhere than on the documented ports |
 //!
 //! Ports open when everything needed was reached. `/health` serves as readiness and liveness at once, so it tells
