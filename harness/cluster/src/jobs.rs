@@ -24,10 +24,19 @@ pub async fn cron_job(access: &Access, namespace: &str, name: &str) -> Result<Op
 }
 
 /// A Job from the template of a CronJob, with further variables in its containers.
+///
+/// It stays when it has ended, so that its result and its log can be read: it has no `ttlSecondsAfterFinished`, and a CronJob that keeps
+/// no history owns it without being its controller.
 pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<String, String>) -> Value {
     let template = json!(cron_job.spec.job_template);
     let mut labels = template["metadata"]["labels"].clone();
     labels[RUN_LABEL] = json!(run);
+    let limits = [cron_job.spec.successful_jobs_history_limit, cron_job.spec.failed_jobs_history_limit];
+    let owner = if limits.contains(&Some(0)) { cron_job.owner_ref(&()) } else { cron_job.controller_owner_ref(&()) };
+    let mut spec = template["spec"].clone();
+    if let Some(spec) = spec.as_object_mut() {
+        spec.remove("ttlSecondsAfterFinished");
+    }
     let mut job = json!({
         "apiVersion": "batch/v1", "kind": "Job",
         "metadata": {
@@ -35,9 +44,9 @@ pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<S
             "namespace": cron_job.namespace(),
             "labels": labels,
             "annotations": {"cronjob.kubernetes.io/instantiate": "manual"},
-            "ownerReferences": cron_job.controller_owner_ref(&()).map(|owner| vec![owner]),
+            "ownerReferences": owner.map(|owner| vec![owner]),
         },
-        "spec": template["spec"],
+        "spec": spec,
     });
     for container in job["spec"]["template"]["spec"]["containers"].as_array_mut().into_iter().flatten() {
         let own = container["env"].as_array().cloned().unwrap_or_default();
@@ -256,5 +265,19 @@ mod tests {
         let failed = ended(&job(condition("Failed")), "ns", "j").unwrap();
         assert_eq!((failed.succeeded, failed.why.as_str()), (false, "R m"));
         assert!(ended(&Snapshot::default(), "ns", "j").is_err());
+    }
+
+    #[test]
+    fn a_job_by_hand_is_not_deleted_when_it_ends() {
+        for (successful, failed, controller) in [(3, 1, json!(true)), (0, 1, Value::Null), (3, 0, Value::Null)] {
+            let job = json!({"ttlSecondsAfterFinished": 0, "template": {"spec": {"containers": [{"name": "a"}]}}});
+            let spec = json!({"schedule": "@daily", "jobTemplate": {"spec": job},
+                "successfulJobsHistoryLimit": successful, "failedJobsHistoryLimit": failed});
+            let cron_job = json!({"metadata": {"name": "nightly", "uid": "u"}, "spec": spec});
+            let job = from_template(&serde_json::from_value(cron_job).unwrap(), "now", "run", &BTreeMap::new());
+            let owner = &job["metadata"]["ownerReferences"][0];
+            assert_eq!((&owner["uid"], &owner["controller"]), (&json!("u"), &controller), "{successful} {failed}");
+            assert_eq!(job["spec"].get("ttlSecondsAfterFinished"), None);
+        }
     }
 }
