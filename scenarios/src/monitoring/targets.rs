@@ -1,5 +1,7 @@
 //! From ServiceMonitors, PodMonitors and PrometheusRules to the configuration of a Prometheus, as the Prometheus Operator makes it.
 //! And from annotations of pods, as the usual configuration without an operator does. Pure.
+//!
+//! `relabelings` of monitors are not applied: they use the labels of Kubernetes' service discovery, which static targets lack.
 
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::workload::selects;
@@ -23,6 +25,8 @@ pub struct Target {
     pub path: String,
     pub scheme: String,
     pub labels: BTreeMap<String, String>,
+    /// What changes or drops its samples, as `metric_relabel_configs` of Prometheus.
+    pub metric_relabelings: Vec<Value>,
 }
 
 /// What runs just now, and what leads there.
@@ -78,7 +82,18 @@ fn target(monitor: &Manifest, endpoint: &Value, address: String, labels: &[(&str
         path: text("path", "/metrics"),
         scheme: text("scheme", "http"),
         labels: labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+        metric_relabelings: list(endpoint, "metricRelabelings").map(relabel_config).collect(),
     }
+}
+
+/// A `RelabelConfig` of the operator with the names that its fields have for Prometheus.
+fn relabel_config(rule: &Value) -> Value {
+    let field = |(name, value): (&String, &Value)| match name.as_str() {
+        "sourceLabels" => ("source_labels".to_owned(), value.clone()),
+        "targetLabel" => ("target_label".to_owned(), value.clone()),
+        _ => (name.clone(), value.clone()),
+    };
+    rule.as_object().into_iter().flatten().map(field).collect()
 }
 
 fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &Live<'_>) -> Vec<Target> {
@@ -158,6 +173,7 @@ pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
         path: path.to_owned(),
         scheme: scheme.to_owned(),
         labels: labels.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),
+        metric_relabelings: vec![],
     };
     ports.iter().map(target).collect()
 }
@@ -171,6 +187,7 @@ pub fn configuration(targets: &[Target], rules: &str) -> Value {
             "scheme": target.scheme,
             "tls_config": {"insecure_skip_verify": true},
             "static_configs": [{"targets": [target.address], "labels": target.labels}],
+            "metric_relabel_configs": target.metric_relabelings,
         })
     });
     let global = json!({"scrape_interval": INTERVAL, "scrape_timeout": INTERVAL, "evaluation_interval": INTERVAL});
@@ -249,6 +266,21 @@ mod tests {
     }
 
     #[test]
+    fn what_a_monitor_does_to_metrics_is_done_by_prometheus() {
+        let rule = json!({"sourceLabels": ["__name__"], "regex": "go_.*", "targetLabel": "of", "action": "replace"});
+        let spec = json!({"selector": {}, "podMetricsEndpoints": [{"port": "metrics", "metricRelabelings": [rule]}]});
+        let monitor = json!({"kind": "PodMonitor", "metadata": {"name": "m", "namespace": "shop"}, "spec": spec});
+        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let pod =
+            json!({"metadata": {"namespace": "shop"}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+        let found = targets(&[monitor], &Live { slices: &[], pods: &[Arc::new(from_value(pod).unwrap())] });
+        assert_eq!(
+            configuration(&found, "rules")["scrape_configs"][0]["metric_relabel_configs"],
+            json!([{"source_labels": ["__name__"], "regex": "go_.*", "target_label": "of", "action": "replace"}])
+        );
+    }
+
+    #[test]
     fn only_replayed_rules_wait() {
         let group = json!({"name": "shop", "interval": "1h", "rules": [{"alert": "ShopDown", "for": "5m"}]});
         let rule = json!({"kind": "PrometheusRule", "metadata": {"name": "r"}, "spec": {"groups": [group]}});
@@ -266,6 +298,7 @@ mod tests {
             path: "/".into(),
             scheme: "http".into(),
             labels,
+            metric_relabelings: vec![],
         };
         let gone = gone(&[target.clone(), target.clone()]);
         assert!(gone[0].address != gone[1].address && gone.iter().all(|it| it.labels == target.labels), "{gone:?}");
