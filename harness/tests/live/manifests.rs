@@ -70,7 +70,7 @@ spec:
 pub fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
     live_test::require_root();
     let ended = ended(&Place::new(), &format!("{}{MUTE}", shop("settings")), "release.restart");
-    assert_says(&ended, 1, &["mute", "failed requests, web "]);
+    assert_says(&ended, 1, &["mute", "held: hardly any request to web fails during the rolling restart"]);
 }
 
 pub fn a_reference_that_leads_nowhere_fails_the_deployment() {

@@ -69,8 +69,8 @@ pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'stat
     causes.any(|cause| cause.downcast_ref::<io::Error>().is_some_and(|it| it.kind() == ErrorKind::ConnectionRefused))
 }
 
-/// Whether a server that shuts down gracefully never saw a request over HTTP/2: it had said GOAWAY without an error and did not count the
-/// request among those that it would answer (RFC 9113, 8.7), or the connection had ended before the request was sent.
+/// Whether it is certain that no server has seen a request over HTTP/2: the server said GOAWAY without an error and did not count the request
+/// among those that it would answer (RFC 9113, 8.7), or the connection ended, for whatever reason, before the request was sent.
 pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     let went_away = |it: &h2::Error| it.is_go_away() && it.is_remote() && it.reason() == Some(h2::Reason::NO_ERROR);
     causes.any(|cause| {

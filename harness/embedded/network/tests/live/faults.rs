@@ -70,14 +70,15 @@ pub async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     }
     let service = Ipv4Addr::new(10, 96, 0, 20);
     let web = SocketAddr::from((service, 80));
-    let until_open = async || {
+    let until_open = async |from: &PodAttachment| {
         let begun = Instant::now();
-        while tcp(&client, web, NEVER).await != Seen::Open {
+        while tcp(from, web, NEVER).await != Seen::Open {
             assert!(begun.elapsed() < SOON, "the Service leads nowhere");
         }
     };
     cluster.serve("web", service, &[b.address]);
-    until_open().await;
+    // Not from the client, so that nothing but its SYN is dropped.
+    until_open(&a).await;
     cluster.network.disturb("lost", cut(pod("client"), pod("b"))).await.unwrap();
     let from = client.clone();
     let early = tokio::spawn(async move { tcp(&from, web, SOON * 6).await });
@@ -86,7 +87,7 @@ pub async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
         assert!(begun.elapsed() < SOON, "no SYN was dropped");
     }
     cluster.set_endpoints("web", &[a.address]);
-    until_open().await;
+    until_open(&client).await;
     // Its SYN is sent again after one and three seconds at the latest.
     assert!(tokio::time::timeout(Duration::from_secs(4), early).await.is_err(), "it went to another pod");
     cluster.stop().await;
