@@ -1,4 +1,4 @@
-//! Tests of the bundled mutants: each scenario and each promise has one, so that nothing is checked by what cannot fail.
+//! Tests of the bundled mutants: each scenario, promise and check has one, so that nothing is checked by what cannot fail.
 
 use crate::registry;
 use crate::systems;
@@ -51,6 +51,37 @@ fn every_promise_has_a_mutant() {
         without.extend(open.map(|id| format!("{}: {id}", contract.name.value)));
     }
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
+}
+
+/// Checks that are controls: they hold or are unknown, and never break.
+const NEVER_BROKEN: [&str; 3] = [names::BACKUP_WITH_ROOM, names::DATA_UNREADABLE, names::INTACT_BACKUP_RESTORES];
+
+/// Checks that no mutant has shown to break yet. Nothing is to be added here.
+const WITHOUT_A_MUTANT: [&str; 13] = [
+    names::ANSWERS_IN_TIME,
+    names::CONSUMER_RESUMES,
+    names::EMPTY_BACKUP_REFUSED,
+    names::LOG_ARCHIVED,
+    names::MAJORITY_SERVED,
+    names::NOTHING_ACKNOWLEDGED,
+    names::OVERLAY_BUILDS,
+    names::PODS_STAY,
+    names::PUBLISH_REFUSED_IN_TIME,
+    names::READS_NEED_QUORUM,
+    names::REVISIONS_KEPT,
+    names::VOLUMES_CLOSED,
+    names::WRITES_NEED_QUORUM,
+];
+
+#[test]
+fn every_check_has_a_mutant_or_is_known_to_lack_one() {
+    let bundled = bundled();
+    let named = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_ref());
+    let tried: BTreeSet<&str> = named.filter_map(|id| Some(id.split_once('/')?.1)).collect();
+    let without: BTreeSet<&str> = names::CHECKS.iter().copied().filter(|name| !tried.contains(name)).collect();
+    let known: BTreeSet<&str> = NEVER_BROKEN.into_iter().chain(WITHOUT_A_MUTANT).collect();
+    let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
+    assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
 }
 
 #[test]

@@ -5,7 +5,7 @@ metadata:
   name: nats-budget-selects-nothing
   annotations:
     gauntlet.test/breaks: nats.quorum
-    gauntlet.test/check: drain.quorum/eviction-refused
+    gauntlet.test/check: drain.quorum/quorum-kept
 resources:
   - ../../../deploy/k8s/production
 patches:

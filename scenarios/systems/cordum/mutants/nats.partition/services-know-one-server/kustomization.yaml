@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: services-know-one-server
   annotations:
-    gauntlet.test/check: nats.partition/majority-served
+    gauntlet.test/check: nats.partition/served-again
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: redis-looks-at-no-certificate
   annotations:
     gauntlet.test/breaks: redis.cluster
-    gauntlet.test/check: security.tls/mutual-tls
+    gauntlet.test/check: security.tls/expired-certificate-refused
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,6 +5,7 @@ metadata:
   name: waits-for-an-hour
   annotations:
     gauntlet.test/breaks: scaling.pace
+    gauntlet.test/check: autoscaler.scale-down/scales-in
 resources:
   - ../../../deploy/production
 patches:

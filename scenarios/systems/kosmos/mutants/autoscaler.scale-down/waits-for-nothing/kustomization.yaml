@@ -5,6 +5,7 @@ metadata:
   name: waits-for-nothing
   annotations:
     gauntlet.test/breaks: scaling.pace
+    gauntlet.test/check: autoscaler.scale-down/scales-in
 resources:
   - ../../../deploy/production
 patches:

@@ -1,6 +1,10 @@
 # MinIO takes a lock on its volume before it starts, and nothing gives it back: its first pod runs, no later one does.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: mutant
+  annotations:
+    gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/production
 patches:

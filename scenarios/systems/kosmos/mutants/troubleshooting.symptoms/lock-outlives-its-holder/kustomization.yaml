@@ -6,6 +6,7 @@ metadata:
   name: lock-outlives-its-holder
   annotations:
     gauntlet.test/breaks: troubleshooting.node
+    gauntlet.test/check: troubleshooting.symptoms/symptom-goes
 resources:
   - ../../../deploy/production
 patches:

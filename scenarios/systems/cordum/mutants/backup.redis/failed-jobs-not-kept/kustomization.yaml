@@ -1,0 +1,16 @@
+# A job that has failed is deleted at once: nobody sees that there is no backup.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: failed-jobs-not-kept
+  annotations:
+    gauntlet.test/breaks: redis.backup
+    gauntlet.test/check: backup.redis/backup-failed-jobs-kept
+resources:
+  - ../../../deploy/k8s/production
+patches:
+  - target: {kind: CronJob, name: cordum-redis-backup}
+    patch: |
+      - op: replace
+        path: /spec/failedJobsHistoryLimit
+        value: 0

@@ -1,0 +1,20 @@
+# The init job does not look whether the cluster exists: made again, as the guide says, it fails on nodes that are not empty.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: init-job-works-once
+  annotations:
+    gauntlet.test/breaks: redis.init
+    gauntlet.test/check: procedures.printed/procedure-works
+resources:
+  - ../../../deploy/k8s/production
+patches:
+  - target: {kind: Job, name: cordum-redis-cluster-init}
+    patch: |
+      - op: replace
+        path: /spec/template/spec/containers/0/command
+        value:
+          - sh
+          - -c
+          - |
+            eval "$(sed 's/cluster_slots_assigned:16384/never/' /etc/redis/conf/init.sh)"
