@@ -9,7 +9,7 @@ use gauntlet_core::{Check, Finding, Metric, Observations, Proof, Record, RunId, 
 use support::Place;
 
 fn observations(failover: f64) -> Observations {
-    let shown = || Proof::Shown("seen".into());
+    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
     let control = Control::Clean { finding: Finding::AsExpected };
     let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill", control);
     let result = Check::new("redis.failover", names::SHARD_SERVED_AGAIN, "p").held(Finding::AsExpected);

@@ -92,7 +92,7 @@ impl Run {
 
 /// A run of one scenario that passed.
 fn events(checked: &[Checked]) -> String {
-    let shown = || Proof::Shown("seen".into());
+    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
     let control = checked.iter().find_map(|checked| checked.control.clone()).unwrap();
     let mut checks: Vec<_> = checked.iter().flat_map(|checked| checked.results.clone()).collect();
     checks.push(Check::new(SCENARIO, names::STEADY_STATE, "redis.failover").held(Finding::AsExpected));

@@ -47,7 +47,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
 fn events(scenario: &dyn Scenario, promise: &str, said: Option<&str>) -> Vec<Event> {
     let info = scenario.info();
     let name = || info.name.to_owned();
-    let shown = || Proof::Shown("it was seen".to_owned());
+    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
     let mut events = vec![Event::ScenarioStarted {
         scenario: name(),
         summary: info.summary.to_owned(),

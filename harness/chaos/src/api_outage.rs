@@ -13,7 +13,7 @@ use gauntlet_cluster::Access;
 use gauntlet_cluster::access::Readiness;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::Duration;
 
 /// An API server may finish what it has begun.
@@ -97,7 +97,7 @@ impl Fault for ApiOutage {
         let look = async || refusal(ask(fault_context).await?);
         let what = "the API server to refuse connections";
         match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
-            Ok(why) => Proof::Shown(format!("the API server refuses a new connection: {why}")),
+            Ok(message) => Proof::Shown(Observed::ApiRefuses { message }),
             Err(late) => Proof::Missing(late.to_string()),
         }
     }
@@ -109,7 +109,7 @@ impl Fault for ApiOutage {
         // Requests that failed meanwhile were to fail.
         let _ = fault_context.cluster.access().retry_stats.take_summary();
         match back {
-            Ok(()) => Proof::Shown("the API server is ready, nodes are heard, and watches show what it has".to_owned()),
+            Ok(()) => Proof::Shown(Observed::ApiBack),
             Err(late) => Proof::Missing(late.to_string()),
         }
     }

@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::nodes;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 
 /// Marks a node as unschedulable until healed.
 pub struct Cordon {
@@ -19,7 +19,7 @@ impl Cordon {
     async fn shows(&self, fault_context: &FaultContext, wanted: bool) -> Proof {
         let node = &self.node;
         match nodes::is_cordoned(fault_context.cluster.access(), node).await {
-            Ok(cordoned) if cordoned == wanted => Proof::Shown(format!("{node} has unschedulable={cordoned}")),
+            Ok(is_set) if is_set == wanted => Proof::Shown(Observed::Unschedulable { node: node.clone(), is_set }),
             Ok(cordoned) => Proof::Missing(format!("{node} has unschedulable={cordoned}")),
             Err(trouble) => Proof::Missing(trouble.message),
         }

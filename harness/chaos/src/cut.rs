@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use serde::Deserialize;
 
 /// A file as it is read back.
@@ -44,7 +44,7 @@ impl CutFile {
     async fn shown(
         &self,
         fault_context: &FaultContext,
-        judge: fn(&Content, &Content) -> Result<String, String>,
+        judge: fn(&Content, &Content) -> Result<Observed, String>,
     ) -> Proof {
         let Some(whole) = &self.whole else { return Proof::Missing("the whole file was never read".to_owned()) };
         let now = self.read(fault_context).await.map_err(|trouble| trouble.message);
@@ -75,16 +75,16 @@ impl Fault for CutFile {
     }
 }
 
-fn is_cut(whole: &Content, now: &Content) -> Result<String, String> {
+fn is_cut(whole: &Content, now: &Content) -> Result<Observed, String> {
     if now.file == whole.file && now.size < whole.size {
-        return Ok(format!("{} has {} of {} bytes", now.file, now.size, whole.size));
+        return Ok(Observed::FileTruncated { file: now.file.clone(), size: now.size, of: whole.size });
     }
     Err(format!("{} has {} bytes, {} had {}", now.file, now.size, whole.file, whole.size))
 }
 
-fn is_changed(whole: &Content, now: &Content) -> Result<String, String> {
+fn is_changed(whole: &Content, now: &Content) -> Result<Observed, String> {
     if now.file == whole.file && now.size == whole.size && now.digest != whole.digest {
-        return Ok(format!("{} has other content in its {} bytes", now.file, now.size));
+        return Ok(Observed::FileCorrupted { file: now.file.clone(), size: now.size });
     }
     Err(format!(
         "{} has {} bytes and the digest {}, {} had {}",
@@ -92,9 +92,9 @@ fn is_changed(whole: &Content, now: &Content) -> Result<String, String> {
     ))
 }
 
-fn is_whole(whole: &Content, now: &Content) -> Result<String, String> {
+fn is_whole(whole: &Content, now: &Content) -> Result<Observed, String> {
     if now == whole {
-        return Ok(format!("{} has its {} bytes again", now.file, now.size));
+        return Ok(Observed::FileRestored { file: now.file.clone(), size: now.size });
     }
     Err(format!("{} has {} bytes and is not what {} was", now.file, now.size, whole.file))
 }

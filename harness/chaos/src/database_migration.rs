@@ -13,7 +13,7 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS, RELEASE};
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
@@ -310,7 +310,7 @@ impl Fault for InterruptedMigration {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("the killed pod to be gone", SHOWS_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(format!("{} was killed in the middle of a step", pod.name)),
+            Ok(()) => Proof::Shown(Observed::MigrationKilled { pod: pod.name.clone() }),
             Err(error) => Proof::Missing(error.message),
         }
     }
@@ -322,7 +322,7 @@ impl Fault for InterruptedMigration {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("pods with the migration to go", GONE_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown("no pod with the migration is left".to_owned()),
+            Ok(()) => Proof::Shown(Observed::ReleaseGone),
             Err(error) => Proof::Missing(error.message),
         }
     }

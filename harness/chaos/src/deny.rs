@@ -9,7 +9,7 @@ use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::probe::{self, Target};
 use gauntlet_core::matrix::Seen;
 use gauntlet_core::matrix::judge::Enforcement;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::PostParams;
@@ -53,13 +53,14 @@ impl Canary {
         seen.first().copied().ok_or_else(|| Error::harness("the prober said nothing"))
     }
 
-    /// Asks until the answers are as wanted and stay so, and says so.
-    pub async fn until(&self, fault_context: &FaultContext, what: &str, wanted: fn(Seen) -> bool) -> Proof {
-        self.tries(fault_context, what, wanted).await.0
+    /// Asks until its target answers and goes on doing so, as it has to without a policy.
+    pub async fn is_answered(&self, fault_context: &FaultContext) -> Proof {
+        self.tries(fault_context, false).await.0
     }
 
-    /// The same, and all tries.
-    async fn tries(&self, fault_context: &FaultContext, what: &str, wanted: fn(Seen) -> bool) -> (Proof, Vec<Try>) {
+    /// Asks until the answers are those that a policy, or the lack of one, leads to, and stay so. With all tries.
+    async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Try>) {
+        let wanted = if has_policy { is_denied } else { is_open };
         let deadline = Instant::now() + FOLLOWS_WITHIN;
         let mut tries = Vec::new();
         loop {
@@ -68,12 +69,15 @@ impl Canary {
                 Ok(seen) => tries.push(Try { began, seen }),
                 Err(trouble) => return (Proof::Missing(trouble.message), tries),
             }
-            let said = || format!("{} → {}: {} {what}", self.pod, self.target, told(&tries));
+            let (pod, target) = (self.pod.clone(), self.target.to_string());
+            let seen: Vec<Seen> = tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect();
             if agreed(&tries, wanted).is_some() {
-                return (Proof::Shown(said()), tries);
+                return (Proof::Shown(Observed::Canary { pod, target, seen, has_policy }), tries);
             }
             if Instant::now() >= deadline {
-                return (Proof::Missing(said()), tries);
+                let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
+                let seen = seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", ");
+                return (Proof::Missing(format!("{pod} → {target} {policy}; last seen: {seen}")), tries);
             }
             tokio::time::sleep(ASK_EVERY).await;
         }
@@ -91,15 +95,6 @@ struct Try {
 fn agreed(tries: &[Try], wanted: fn(Seen) -> bool) -> Option<&[Try]> {
     let last = tries.get(tries.len().checked_sub(AGREE)?..)?;
     last.iter().all(|one| wanted(one.seen)).then_some(last)
-}
-
-/// What the last tries have seen, in words.
-fn told(tries: &[Try]) -> String {
-    let last = &tries[tries.len().saturating_sub(AGREE)..];
-    match last.iter().map(|one| one.seen.to_string()).collect::<Vec<String>>() {
-        same if same.iter().all(|seen| *seen == same[0]) => format!("{} ({} times)", same[0], same.len()),
-        others => others.join(", then "),
-    }
 }
 
 /// How policies deny, where they do: a refusal among silences is one that was not held back.
@@ -142,8 +137,12 @@ impl DenyIngress {
 
     /// Whether the pods were still reached, each time, when there was no more time to wait.
     pub fn is_ignored(&self) -> bool {
-        agreed(self.tries(), |seen| seen == Seen::Open).is_some()
+        agreed(self.tries(), is_open).is_some()
     }
+}
+
+fn is_open(seen: Seen) -> bool {
+    seen == Seen::Open
 }
 
 fn is_denied(seen: Seen) -> bool {
@@ -170,13 +169,13 @@ impl Fault for DenyIngress {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let (diagnostics, tries) = self.canary.tries(fault_context, "under a policy that denies it", is_denied).await;
+        let (proof, tries) = self.canary.tries(fault_context, true).await;
         let _ = self.tries.set(tries);
-        diagnostics
+        proof
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.canary.until(fault_context, "without the policy", |seen| seen == Seen::Open).await
+        self.canary.is_answered(fault_context).await
     }
 }
 
@@ -212,15 +211,9 @@ mod tests {
 
     #[test]
     fn policies_are_ignored_where_everything_stays_open() {
-        let ignored = |seen: &[Seen]| agreed(&tries(seen), |seen| seen == Open).is_some();
+        let ignored = |seen: &[Seen]| agreed(&tries(seen), is_open).is_some();
         assert!(ignored(&[Timeout, Open, Open, Open]));
         assert!(!ignored(&[Open, Open, Timeout]));
         assert!(!ignored(&[Open, Open]));
-    }
-
-    #[test]
-    fn what_was_seen_last_is_told() {
-        assert_eq!(told(&tries(&[Open, Timeout, Timeout, Timeout])), "timeout (3 times)");
-        assert_eq!(told(&tries(&[Open, Timeout, Refused])), "open, then timeout, then refused");
     }
 }

@@ -81,11 +81,3 @@ pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within:
 fn is_answer(seen: &Result<Dialled, Error>) -> bool {
     matches!(seen, Ok(Dialled::Open | Dialled::Refused))
 }
-
-/// The connections as a subject of a sentence. There is at least one.
-pub fn all(paths: &[Path]) -> String {
-    match paths {
-        [path] => format!("connections from {path}"),
-        paths => format!("connections on {} paths (such as {})", paths.len(), paths[0]),
-    }
-}

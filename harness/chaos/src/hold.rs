@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -40,45 +40,50 @@ impl HoldContainer {
         fault_context.cluster.containers()?.is_paused(&self.namespace, &self.pod, &self.container).await
     }
 
-    /// What was shown, unless a container shows as running though nothing in it does, or must not though it does.
-    async fn judge_successor(
-        &self,
-        fault_context: &FaultContext,
-        shown: Proof,
-        victim: &ContainerStatus,
-        wanted: bool,
-    ) -> Proof {
-        let Proof::Shown(what) = shown else { return shown };
+    /// Whether the container that shows as running in the victim's place is paused. `None` where there is none.
+    async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, String> {
+        let victim = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
-        let replaced = now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id);
-        let still = replaced && {
-            match self.is_paused(fault_context).await {
-                Ok(still) => still,
-                Err(trouble) => return Proof::Missing(trouble.message),
-            }
-        };
-        match (wanted, replaced, still) {
-            (true, true, false) => Proof::Missing("another one runs in its place".to_owned()),
-            (true, true, true) => Proof::Shown(format!("{what}, and what was started in its place stands still")),
-            (false, _, true) => Proof::Missing("it was started again, and stands still".to_owned()),
-            (true, false, _) | (false, _, false) => Proof::Shown(what),
+        if !now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id) {
+            return Ok(None);
         }
+        self.is_paused(fault_context).await.map(Some).map_err(|trouble| trouble.message)
     }
 
-    async fn shows(
+    fn victim(&self) -> Result<&ContainerStatus, String> {
+        self.victim.as_ref().ok_or_else(|| "the container did not run before it was to be killed".to_owned())
+    }
+
+    /// Waits until the container's status, beside that of the victim, is as `condition` wants it.
+    async fn shows<T: Send>(
         &self,
         fault_context: &FaultContext,
         what: &str,
-        condition: impl Fn(&ContainerStatus) -> Result<String, String> + Send + Sync,
-    ) -> Proof {
+        condition: fn(&ContainerStatus, &ContainerStatus) -> Result<T, String>,
+    ) -> Result<T, String> {
+        let victim = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
         let seen = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), |snapshot| {
-            self.status(snapshot).ok_or_else(|| "the pod has no such container".to_owned()).and_then(|s| condition(&s))
+            condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
         });
-        match seen.await {
-            Ok(seen) => Proof::Shown(seen),
-            Err(trouble) => Proof::Missing(trouble.message),
+        seen.await.map_err(|trouble| trouble.message)
+    }
+
+    async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+        self.shows(fault_context, "be dead", death_of).await?;
+        let paused = self.is_successor_paused(fault_context).await?;
+        if paused == Some(false) {
+            return Err("another one runs in its place".to_owned());
         }
+        Ok(Observed::ContainerKilled { container: self.container.clone(), is_successor_paused: paused.is_some() })
+    }
+
+    async fn runs_again(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+        let restarts = self.shows(fault_context, "run again", return_of).await?;
+        if self.is_successor_paused(fault_context).await? == Some(true) {
+            return Err("it was started again, and is paused".to_owned());
+        }
+        Ok(Observed::ContainerRuns { container: self.container.clone(), restarts })
     }
 }
 
@@ -99,24 +104,16 @@ impl Fault for HoldContainer {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let Some(victim) = &self.victim else {
-            return Proof::Missing("the container did not run before it was to be killed".to_owned());
-        };
-        let shown = self.shows(fault_context, "be dead", |now| death_of(victim, now)).await;
-        self.judge_successor(fault_context, shown, victim, true).await
+        self.is_dead(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        let Some(victim) = &self.victim else {
-            return Proof::Missing("the container did not run before it was to be killed".to_owned());
-        };
-        let shown = self.shows(fault_context, "run again", |now| return_of(victim, now)).await;
-        self.judge_successor(fault_context, shown, victim, false).await
+        self.runs_again(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 }
 
 /// The very container that ran is dead by SIGKILL. What shows as running in its place must stand still.
-fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<String, String> {
+fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), String> {
     let state = now.state.clone().unwrap_or_default();
     if state.running.is_some() && now.container_id == victim.container_id {
         return Err("it still runs".to_owned());
@@ -127,7 +124,7 @@ fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<String, S
         return Err("the end on record is that of an earlier container".to_owned());
     }
     match end.exit_code {
-        137 => Ok(format!("{} ended with exit code 137 (SIGKILL)", now.name)),
+        137 => Ok(()),
         code => Err(format!("it ended with exit code {code}, not by SIGKILL")),
     }
 }
@@ -136,14 +133,15 @@ fn is_running(status: &ContainerStatus) -> bool {
     status.state.as_ref().is_some_and(|state| state.running.is_some())
 }
 
-fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<String, String> {
+/// How often it has been restarted, once another container than the victim runs.
+fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, String> {
     if !is_running(now) {
         return Err("it does not run".to_owned());
     }
     if now.container_id == victim.container_id {
         return Err("it never stopped".to_owned());
     }
-    Ok(format!("{} runs again (restart {})", now.name, now.restart_count))
+    Ok(now.restart_count)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use gauntlet_cluster::access::{Access, said};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscaler, MetricStatus};
 use kube::Api;
@@ -124,9 +124,7 @@ impl Fault for LoadPods {
             Err(why) => Err(why),
         };
         match poll_until(fault_context.progress.as_ref(), &what, SHOWS_WITHIN, look).await {
-            Ok(percent) => {
-                Proof::Shown(format!("{} sees pods use {percent} % of the CPU that they ask for", self.autoscaler))
-            }
+            Ok(percent) => Proof::Shown(Observed::CpuUsed { autoscaler: self.autoscaler.clone(), percent }),
             Err(late) => Proof::Missing(late.to_string()),
         }
     }
@@ -141,7 +139,7 @@ impl Fault for LoadPods {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until(&what, GONE_WITHIN, progress, is_back).await {
-            Ok(()) => Proof::Shown(format!("{name} has {replicas} pods again")),
+            Ok(()) => Proof::Shown(Observed::ReplicasRestored { workload: name.clone(), replicas: *replicas }),
             Err(error) => Proof::Missing(error.message),
         }
     }

@@ -7,14 +7,16 @@
 use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::paths::{Path, Target, address, paths};
+use crate::paths::{Path, Target, address, connections, paths};
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::traffic::{Dialled, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::duration::micros;
+use gauntlet_core::proof::NodeContainers;
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::{Deserialize, Serialize};
@@ -105,10 +107,8 @@ impl NodeOutage {
             .collect()
     }
 
-    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<String, String> {
-        if before.paths.is_empty() {
-            return Err("no pod of the node answered another node's before, so silence shows nothing".to_owned());
-        }
+    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, String> {
+        let connections = connections(&before.paths)?;
         let read = async || self.heartbeats(fault_context).await.map_err(|trouble| trouble.message);
         // A renewal that was on its way when the node went out does not count against it.
         let last = read().await?;
@@ -120,30 +120,25 @@ impl NodeOutage {
         if let Some((node, renewed)) = self.renewed(&last, &now).first() {
             return Err(format!("the lease of {node} was renewed at {renewed}"));
         }
-        let seconds = silence.as_secs_f64();
-        Ok(format!(
-            "the lease of {} was not renewed for {seconds:.0} s, and {} that were answered before are not",
-            self.nodes.join(" and of "),
-            dialling::all(&before.paths)
-        ))
+        Ok(Observed::NodesOut { nodes: self.nodes.clone(), us: micros(silence), connections })
     }
 
-    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<String, String> {
+    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, String> {
         let until = Instant::now() + BACK_WITHIN;
         let names = self.nodes.join(" and ");
         let look = async || self.returned(fault_context, before).await;
         let what = format!("{names} to be back");
         match poll_until(fault_context.progress.as_ref(), &what, BACK_WITHIN, look).await {
-            Ok(pods) => {
+            Ok(containers) => {
                 let left = self.left(&fault_context.view.snapshot(), before);
                 dialling::reconnected(fault_context, left, until.saturating_duration_since(Instant::now())).await?;
-                Ok(format!("{names} renewed the lease, and {pods}"))
+                Ok(Observed::NodesBack { nodes: self.nodes.clone(), containers })
             }
             Err(late) => {
                 let (why, now) = (late.last_seen, containers(&fault_context.view.snapshot(), &self.nodes));
                 // What does not run again although others on the node do is for the scenario to judge.
                 match self.outage == Outage::Stop && some_run_anew(&before.containers, &now) {
-                    true => Ok(format!("{names} starts containers again, but {why}")),
+                    true => Ok(Observed::NodesStartContainers { nodes: self.nodes.clone(), last_seen: why }),
                     false => Err(format!("{names} is not back: {why}")),
                 }
             }
@@ -151,7 +146,7 @@ impl NodeOutage {
     }
 
     /// Whether the nodes are ready and show what the outage did to the pods that stayed there.
-    async fn returned(&self, fault_context: &FaultContext, before: &Before) -> Result<String, String> {
+    async fn returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
         let now = self.heartbeats(fault_context).await.map_err(|trouble| trouble.message)?;
         if self.renewed(&before.heartbeats, &now).len() < self.nodes.len() {
             return Err("its lease is not renewed".to_owned());
@@ -257,7 +252,7 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
 
 /// What became of the containers of pods that are still there: all ran anew after a stop. Otherwise some run on; programs may have
 /// ended over what they missed, and probes may have ended others.
-fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<String, String> {
+fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeContainers, String> {
     let (mut stayed, mut run_on) = (0, 0);
     for (pod, (uid, ids)) in before {
         let Some((_, ids_now)) = now.get(pod).filter(|(now, _)| now == uid) else { continue };
@@ -272,11 +267,10 @@ fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<String
         }
     }
     let gone = before.iter().filter(|(pod, (uid, _))| now.get(*pod).is_none_or(|(now, _)| now != uid)).count();
-    match outage {
-        Outage::Stop => Ok(format!("{stayed} containers run anew, {gone} pods have left it")),
-        _ if stayed > 0 && run_on == 0 => Err("no container runs on".to_owned()),
-        _ => Ok(format!("{run_on} of {stayed} containers run on, {gone} pods have left it")),
+    if outage != Outage::Stop && stayed > 0 && run_on == 0 {
+        return Err("no container runs on".to_owned());
     }
+    Ok(NodeContainers { before: stayed, kept: run_on, pods_gone: gone })
 }
 
 /// Whether a pod that stayed has containers that did not run before: only a node that works again can say so.

@@ -3,8 +3,10 @@
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
 use gauntlet_cluster::traffic::{Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::proof::Connections;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -32,14 +34,30 @@ pub(crate) enum Target {
     Address(IpAddr),
 }
 
-impl std::fmt::Display for Path {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { namespace, pod, port, .. } = self;
-        match &self.to {
-            Target::Pod { namespace: there, name } => write!(f, "{namespace}/{pod} to {there}/{name} port {port}"),
-            Target::Address(address) => write!(f, "{namespace}/{pod} to {address} port {port}"),
+impl fmt::Display for Path {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { namespace, pod, to, port } = self;
+        write!(f, "{namespace}/{pod} to {to} port {port}")
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Pod { namespace, name } => write!(f, "{namespace}/{name}"),
+            Self::Address(address) => address.fmt(f),
         }
     }
+}
+
+/// Paths that were answered before a fault, as its proof has them.
+///
+/// # Errors
+/// There are none, so that they can show nothing.
+pub(crate) fn connections(paths: &[Path]) -> Result<Connections, String> {
+    let first = paths.first().ok_or("no connection was answered before the fault, so silence shows nothing")?;
+    let (from, to) = (format!("{}/{}", first.namespace, first.pod), first.to.to_string());
+    Ok(Connections { paths: paths.len(), from, to, port: first.port })
 }
 
 /// Connections that the fault is to disturb: from every pod of one side to everybody on the other.

@@ -12,7 +12,7 @@ use gauntlet_cluster::access::{Access, said};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Finding, Proof};
+use gauntlet_core::{Error, Finding, Observed, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
@@ -233,14 +233,17 @@ impl Fault for FailingRelease {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
+        let deployments = self.releases.len();
         let (what, shown) = match self.defect {
-            Defect::Program | Defect::Settings => ("pods of the release to fail", "cannot start"),
-            Defect::Unnoticed => ("pods of the release to take over", "have taken over"),
+            Defect::Program | Defect::Settings => {
+                ("pods of the release to fail", Observed::ReleaseCannotStart { deployments })
+            }
+            Defect::Unnoticed => ("pods of the release to take over", Observed::ReleaseRolledOut { deployments }),
         };
         let is_out = |snapshot: &Snapshot| self.releases.iter().try_for_each(|release| release.is_rolled_out(snapshot));
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until(what, self.defect.shows_within(), progress, is_out).await {
-            Ok(()) => Proof::Shown(format!("new pods of {} Deployments {shown}", self.releases.len())),
+            Ok(()) => Proof::Shown(shown),
             Err(error) => Proof::Missing(error.message),
         }
     }
@@ -252,7 +255,7 @@ impl Fault for FailingRelease {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("pods of the release to go", self.defect.shows_within(), progress, gone).await {
-            Ok(()) => Proof::Shown("no pod of the release is left".to_owned()),
+            Ok(()) => Proof::Shown(Observed::ReleaseGone),
             Err(error) => Proof::Missing(error.message),
         }
     }

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use gauntlet_cluster::access::said;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -17,8 +17,6 @@ use std::time::Duration;
 
 /// How long the cluster may take to act on a request.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
-
-const NOTHING_TO_HEAL: &str = "controllers bring new pods, so there is nothing to heal";
 
 /// Restarts workloads as `kubectl rollout restart` does, all at once.
 pub struct RollingRestart {
@@ -98,13 +96,13 @@ impl Fault for RollingRestart {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("controllers to begin the restart", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(format!("the controllers of {} workloads have begun", self.workloads.len())),
+            Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.workloads.len() }),
             Err(error) => Proof::Missing(error.message),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(NOTHING_TO_HEAL.to_owned())
+        Proof::Shown(Observed::NothingToHeal)
     }
 }
 
@@ -166,12 +164,12 @@ impl Fault for KillPods {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("the deleted pods to be gone", SHOWS_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(format!("{} pods are gone", self.pods.len())),
+            Ok(()) => Proof::Shown(Observed::PodsGone { gone: self.pods.len(), of: self.pods.len() }),
             Err(error) => Proof::Missing(error.message),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown(NOTHING_TO_HEAL.to_owned())
+        Proof::Shown(Observed::NothingToHeal)
     }
 }

@@ -8,10 +8,11 @@ use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::outage::from_others;
-use crate::paths::{Path, paths};
+use crate::paths::{Path, connections, paths};
 use async_trait::async_trait;
 use gauntlet_cluster::traffic::{Counters, Effect};
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::duration::micros;
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -54,7 +55,8 @@ impl ShapeNode {
         self.counted(fault_context).await?.ok_or_else(|| format!("nothing shapes what {} sends", self.node))
     }
 
-    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<String, String> {
+    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Observed, String> {
+        let connections = connections(&self.paths)?;
         if let Some(path) = dialling::answered_within(fault_context, self.paths.clone(), soon).await.first() {
             return Err(format!("{path} is still answered within {} ms", soon.as_millis()));
         }
@@ -62,44 +64,38 @@ impl ShapeNode {
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
             0 => Err(format!("{} has delayed nothing", self.node)),
-            delayed => Ok(format!(
-                "{} are not answered within {} ms any more, but later; {delayed} packets were delayed",
-                dialling::all(&self.paths),
-                soon.as_millis()
-            )),
+            packets => Ok(Observed::Delayed { connections, us: micros(soon), packets }),
         }
     }
 
-    async fn loses(&self, fault_context: &FaultContext) -> Result<String, String> {
+    async fn loses(&self, fault_context: &FaultContext) -> Result<Observed, String> {
         let mut seen = 0;
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
             let counters = self.counters(fault_context).await?;
             if counters.dropped > 0 {
-                return Ok(format!("{} of {} packets of {} were lost", counters.dropped, counters.seen, self.node));
+                return Ok(Observed::PacketsDropped { dropped: counters.dropped, of: counters.seen });
             }
             seen = counters.seen;
         }
         Err(format!("of {seen} packets of {} none was lost", self.node))
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<String, String> {
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+        let connections = connections(&self.paths)?;
         let until = Instant::now() + FLOWS_WITHIN;
         // Some connections are answered through a loss as well, or slowly.
         if self.counted(fault_context).await?.is_some() {
             return Err(format!("what {} sends is still shaped", self.node));
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
-        let Some(soon) = self.soon() else {
-            let paths = dialling::all(&self.paths);
-            return Ok(format!("nothing shapes what {} sends any more, and {paths} are answered", self.node));
-        };
+        let Some(soon) = self.soon() else { return Ok(Observed::Answered { connections, within_us: None }) };
         while dialling::answered_within(fault_context, self.paths.clone(), soon).await.len() < self.paths.len() {
             if Instant::now() >= until {
                 return Err(format!("not all are answered within {} ms again", soon.as_millis()));
             }
         }
-        Ok(format!("{} are answered within {} ms again", dialling::all(&self.paths), soon.as_millis()))
+        Ok(Observed::Answered { connections, within_us: Some(micros(soon)) })
     }
 }
 
@@ -131,9 +127,6 @@ impl Fault for ShapeNode {
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        if self.paths.is_empty() {
-            return Proof::Missing("no connection was there to be answered again".to_owned());
-        }
         self.flows(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 }

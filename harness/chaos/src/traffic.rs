@@ -7,10 +7,11 @@
 use crate::dialling;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::paths::{Path, paths};
+use crate::paths::{Path, connections, paths};
 use async_trait::async_trait;
 use gauntlet_cluster::traffic::{Counters, Effect, Party, TrafficFault};
-use gauntlet_core::{Capability, Error, Proof};
+use gauntlet_core::duration::micros;
+use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::{Duration, Instant};
 
 /// How long after the healing traffic may take to flow.
@@ -58,42 +59,55 @@ impl DisturbTraffic {
         self
     }
 
-    async fn is_cut(&self, fault_context: &FaultContext) -> Result<String, String> {
-        dialling::silent(fault_context, &self.paths).await?;
-        let dropped = self.dropped(fault_context).await?;
-        Ok(format!(
-            "{} that were answered before are not, and {dropped} packets were dropped",
-            dialling::all(&self.paths)
-        ))
-    }
-
-    async fn degrades(&self, fault_context: &FaultContext) -> Result<String, String> {
-        for _ in 0..TRIES {
-            dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
-            if let Ok(dropped) = self.dropped(fault_context).await {
-                return Ok(format!("{dropped} packets were dropped"));
+    async fn effect(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+        let connections = connections(&self.paths)?;
+        match self.fault.effect {
+            Effect::Cut => {
+                dialling::silent(fault_context, &self.paths).await?;
+                Ok(Observed::Cut { connections, dropped: self.dropping(fault_context).await?.dropped })
+            }
+            Effect::Loss { .. } | Effect::Rate { .. } => {
+                let Counters { dropped, seen, .. } = self.degrades(fault_context).await?;
+                Ok(Observed::PacketsDropped { dropped, of: seen })
+            }
+            Effect::Delay { ms, jitter_ms } => {
+                let shortest = Duration::from_millis(ms.saturating_sub(jitter_ms).into());
+                let packets = self.delays(fault_context, shortest).await?;
+                Ok(Observed::Delayed { connections, us: micros(shortest), packets })
             }
         }
-        self.dropped(fault_context).await.map(|dropped| format!("{dropped} packets were dropped"))
     }
 
-    /// Each connection takes at least as long as its first packet, or the answer to that, is held.
-    async fn delays(&self, fault_context: &FaultContext, shortest_ms: u32) -> Result<String, String> {
-        let shortest = Duration::from_millis(shortest_ms.into());
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+        let connections = connections(&self.paths)?;
+        dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
+        Ok(Observed::Answered { connections, within_us: None })
+    }
+
+    /// Makes traffic until some of it was dropped.
+    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, String> {
+        for _ in 0..TRIES {
+            dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
+            if let Ok(counters) = self.dropping(fault_context).await {
+                return Ok(counters);
+            }
+        }
+        self.dropping(fault_context).await
+    }
+
+    /// Each connection takes at least as long as its first packet, or the answer to that, is held. How many packets were.
+    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, String> {
         for path in &self.paths {
             let start = Instant::now();
             dialling::dial_all(fault_context, std::slice::from_ref(path), dialling::ANSWERS_WITHIN).await;
             if start.elapsed() < shortest {
-                return Err(format!("{path} is answered in less than {shortest_ms} ms"));
+                return Err(format!("{path} is answered in less than {} ms", shortest.as_millis()));
             }
         }
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
             0 => Err(format!("of {} packets none was delayed", counters.seen)),
-            delayed => Ok(format!(
-                "{} took {shortest_ms} ms and more, {delayed} packets were delayed",
-                dialling::all(&self.paths)
-            )),
+            delayed => Ok(delayed),
         }
     }
 
@@ -102,11 +116,12 @@ impl DisturbTraffic {
         counters.await.map_err(|trouble| trouble.message)
     }
 
-    async fn dropped(&self, fault_context: &FaultContext) -> Result<u64, String> {
+    /// The counters, where packets were dropped.
+    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, String> {
         let counters = self.counters(fault_context).await?;
         match counters.dropped {
             0 => Err(format!("of {} packets none was dropped", counters.seen)),
-            dropped => Ok(dropped),
+            _ => Ok(counters),
         }
     }
 }
@@ -125,25 +140,10 @@ impl Fault for DisturbTraffic {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        if self.paths.is_empty() {
-            let why = "no connection between the parties was answered before, so none that is not shows anything";
-            return Proof::Missing(why.to_owned());
-        }
-        let shown = match self.fault.effect {
-            Effect::Cut => self.is_cut(fault_context).await,
-            Effect::Loss { .. } | Effect::Rate { .. } => self.degrades(fault_context).await,
-            Effect::Delay { ms, jitter_ms } => self.delays(fault_context, ms.saturating_sub(jitter_ms)).await,
-        };
-        shown.map_or_else(Proof::Missing, Proof::Shown)
+        self.effect(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        if self.paths.is_empty() {
-            return Proof::Missing("no connection was there to be answered again".to_owned());
-        }
-        match dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await {
-            Ok(()) => Proof::Shown(format!("{} are answered again", dialling::all(&self.paths))),
-            Err(why) => Proof::Missing(why),
-        }
+        self.flows(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 }

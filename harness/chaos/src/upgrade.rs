@@ -9,7 +9,7 @@ use gauntlet_cluster::access::{Access, said};
 use gauntlet_cluster::apply;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use kube::Api;
 use kube::core::PartialObjectMeta;
@@ -83,12 +83,12 @@ impl Fault for Upgrade {
         };
         let progress = fault_context.progress.as_ref();
         match fault_context.view.until("controllers to begin the release", SHOWS_WITHIN, progress, waiting).await {
-            Ok(()) => Proof::Shown(format!("{} workloads are new or changed", self.changed.len())),
+            Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.changed.len() }),
             Err(error) => Proof::Missing(error.message),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown("the release stays, so there is nothing to heal".to_owned())
+        Proof::Shown(Observed::NothingToHeal)
     }
 }

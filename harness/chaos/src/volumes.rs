@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -113,7 +113,7 @@ impl Fault for LoseVolumes {
         }
         let gone = |uid: &str, now: Option<&(String, String)>| now.is_none_or(|(other, _)| other != uid);
         match self.claims(fault_context, "the claims to be gone", gone).await {
-            Ok(()) => Proof::Shown(format!("no pod runs and {} claims are gone", self.lost.len())),
+            Ok(()) => Proof::Shown(Observed::ClaimsGone { claims: self.lost.len() }),
             Err(why) => Proof::Missing(why),
         }
     }
@@ -132,7 +132,7 @@ impl Fault for LoseVolumes {
         let anew =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");
         match self.claims(fault_context, "new claims to be bound", anew).await {
-            Ok(()) => Proof::Shown(format!("{} pods run on new volumes", self.replicas)),
+            Ok(()) => Proof::Shown(Observed::NewVolumes { pods: self.replicas }),
             Err(why) => Proof::Missing(why),
         }
     }

@@ -2,6 +2,7 @@
 
 use crate::progress::{Progress, Waiting};
 use gauntlet_core::Finding;
+use gauntlet_core::duration::micros;
 use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -22,9 +23,8 @@ pub struct TimedOut<E> {
 impl<E: Display> TimedOut<E> {
     /// As what a check saw. `limit` is what was allowed, where it was waited for longer.
     pub fn finding(&self, limit: Option<Duration>) -> Finding {
-        let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
         let last_seen = Some(self.last_seen.to_string());
-        Finding::TimedOut { after_us: us(self.after), limit_us: limit.map(us), last_seen }
+        Finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen }
     }
 }
 

@@ -9,10 +9,12 @@ use crate::check::Situation;
 use crate::checkers::{Anomalies, Shortfall};
 use crate::dataset::Difference;
 use crate::dataset::damage::Damage;
+use crate::duration::micros;
 use crate::history::OperationGroup;
 use crate::ingress::{IngressMistake, NoSilence};
 use crate::lint::{LimitedUse, MistakeKind};
 use crate::matrix::Cell;
+use crate::proof::Observed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -415,6 +417,10 @@ pub enum Finding {
         runnable: u32,
         processors: u32,
     },
+    /// What shows that all was well without a fault, where no history of a client does.
+    Observed {
+        observed: Box<Observed>,
+    },
     /// Why nothing can be said.
     NotObserved {
         reason: NotObserved,
@@ -437,8 +443,7 @@ impl Finding {
     }
 
     pub fn took(time: Duration, limit: Option<Duration>) -> Self {
-        let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-        Self::Took { us: us(time), limit_us: limit.map(us) }
+        Self::Took { us: micros(time), limit_us: limit.map(micros) }
     }
 
     pub fn in_manifest(mistake: MistakeKind) -> Self {

@@ -11,6 +11,7 @@
 //! - [`proposal`]: a contract proposed from manifests, for a person to confirm
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: those of checks and metrics
 //! - [`checks`]: from what a run recorded to results, also later
+//! - [`proof`]: what shows that a fault took effect, and that it is healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`expectation`]: what is expected of every deployment, whatever its contract says
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
@@ -61,6 +62,7 @@ pub mod node_agent;
 pub mod pattern;
 pub mod permissions;
 pub mod problem;
+pub mod proof;
 pub mod proposal;
 pub mod redact;
 pub mod run;
@@ -79,8 +81,9 @@ pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
 pub use finding::Finding;
+pub use proof::{Observed, Proof};
 pub use redact::Redactor;
 pub use run::{ExitCode, RunId};
 pub use scenario::{Info, Selection};
 pub use seed::Seed;
-pub use verdict::{Control, FaultRecord, Observations, Proof, Verdict};
+pub use verdict::{Control, FaultRecord, Observations, Verdict};

@@ -7,29 +7,11 @@
 use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
 use crate::finding::{Finding, NotObserved};
+use crate::proof::{Observed, Proof};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
-
-/// What was observed in support of a claim about a fault, or why it could not be shown.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Proof {
-    Shown(String),
-    Missing(String),
-}
-
-impl Proof {
-    /// Nobody has looked yet: how every proof starts.
-    pub fn not_looked_at() -> Self {
-        Self::Missing("was never looked at".to_owned())
-    }
-
-    pub fn is_shown(&self) -> bool {
-        matches!(self, Self::Shown(_))
-    }
-}
 
 /// What the same load came to without the fault.
 #[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
@@ -57,7 +39,8 @@ impl Control {
 impl From<Proof> for Control {
     fn from(proof: Proof) -> Self {
         match proof {
-            Proof::Shown(what) => Self::Clean { finding: Finding::message(what) },
+            Proof::Shown(Observed::Recorded(text)) => Self::Clean { finding: Finding::message(text) },
+            Proof::Shown(observed) => Self::Clean { finding: Finding::Observed { observed: Box::new(observed) } },
             Proof::Missing(why) => Self::NotClean { client: None, finding: Finding::message(why) },
         }
     }

@@ -3,7 +3,7 @@
 use super::*;
 
 fn shown() -> Proof {
-    Proof::Shown("seen".into())
+    Proof::Shown(crate::Observed::StoreEmpty)
 }
 
 fn proven() -> FaultRecord {

@@ -1,6 +1,7 @@
 //! Events to disk and to their consumers: one thread, one order, nobody who emits ever waits. What must not be told is
 //! taken out here, before anybody sees it.
 
+use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::{Error, Redactor, event};
@@ -37,7 +38,7 @@ pub fn now_ms() -> u64 {
 /// Microseconds since 1970, the clock of histories.
 pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+    micros(since)
 }
 
 /// The thread behind the emitters.

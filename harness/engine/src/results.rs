@@ -8,6 +8,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
 use gauntlet_core::contract::accepted;
+use gauntlet_core::duration::micros;
 use gauntlet_core::event::Event;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::matrix::Matrix;
@@ -125,7 +126,7 @@ impl ScenarioContext {
             if what.is_empty() { Ok(()) } else { Err(what) }
         };
         let met = self.view().until(what, within, self.progress(), condition).await;
-        let limit_us = u64::try_from(within.as_micros()).unwrap_or(u64::MAX);
+        let limit_us = micros(within);
         self.check_input(CheckInput::SteadyState(SteadyState { check, from_us, limit_us, seen }));
         met.is_ok()
     }

@@ -39,7 +39,7 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
 const SAID: &str = "after 9.1 s, allowed are 12 s <&> \u{1b}[31m";
 
 pub(crate) fn observations(outcome: Outcome) -> Observations {
-    let shown = || Proof::Shown("seen".into());
+    let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
     let fault = FaultRecord::new(FaultId::new("kill", 1), "kill a", shown().into());
     let check = Check::new("a", names::REPLICA_TAKEOVER, "redis.failover");
     let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);

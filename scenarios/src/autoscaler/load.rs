@@ -3,17 +3,17 @@
 
 use super::pace;
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, micros, targets, timed_out};
+use super::target::{Target, has_autoscaler, targets, timed_out};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, StartupCause};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Metric, Proof, Unit, names};
+use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -59,17 +59,14 @@ impl Scenario for AutoscalerLoad {
             return Ok(());
         }
         ctx.phase(Phase::Control);
-        let (mut busy, mut controls) = (Vec::new(), Vec::new());
+        let mut busy = Vec::new();
         for target in targets {
             if let Some(limited) = target.unreachable {
                 ctx.record(target.check(ctx, names::SCALES_OUT).broken(Finding::LimitedUse(limited)));
                 continue;
             }
             match target.is_measured(ctx).await {
-                Ok(seen) => {
-                    controls.push(seen);
-                    busy.push(target);
-                }
+                Ok(()) => busy.push(target),
                 Err(why) => ctx.record(target.check(ctx, names::SCALES_OUT).broken(why)),
             }
         }
@@ -77,7 +74,8 @@ impl Scenario for AutoscalerLoad {
             ctx.without_fault();
             return Ok(());
         }
-        let control: Control = Proof::Shown(controls.join("; ")).into();
+        let autoscalers = busy.iter().map(|target| target.autoscaler.clone()).collect();
+        let control: Control = Proof::Shown(Observed::AutoscalersActive { autoscalers }).into();
         let faults = busy.iter().map(|it| LoadPods::new(it.scaled.clone(), &it.autoscaler, it.aim * TIMES)).collect();
         // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
         let watched: Vec<_> = busy.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();

@@ -2,8 +2,9 @@
 //! that would only test the cluster's controller.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, merged, micros, timed_out};
+use super::target::{Target, merged, timed_out};
 use crate::workload::now_us;
+use gauntlet_core::duration::micros;
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scaling::up::{OffPace, ScaleUp};
 use gauntlet_core::{Finding, names};

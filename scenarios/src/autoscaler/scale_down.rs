@@ -2,14 +2,14 @@
 //! again, down to its minimum: after its stabilization window and as fast as its policies let it, which takes minutes.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, merged, micros, targets, timed_out};
+use super::target::{Target, has_autoscaler, merged, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
 use gauntlet_core::scaling::is_disabled;

@@ -6,6 +6,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
+use gauntlet_core::duration::micros;
 use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, Finding, Situation, Subject, expectation, lint};
@@ -108,7 +109,7 @@ impl Target {
     ///
     /// # Errors
     /// What it says of itself instead.
-    pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<String, Finding> {
+    pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<(), Finding> {
         let look = async || {
             let conditions = self.conditions(ctx).await?;
             let mut unable = conditions.iter().filter(|it| it.type_ == "AbleToScale" && it.status == "False");
@@ -117,14 +118,11 @@ impl Target {
             }
             let active = conditions.into_iter().find(|condition| condition.type_ == "ScalingActive");
             let active = active.ok_or_else(|| "its controller has not looked at it".to_owned())?;
-            let message = active.message.unwrap_or_default();
-            if active.status == "True" { Ok(message) } else { Err(message) }
+            if active.status == "True" { Ok(()) } else { Err(active.message.unwrap_or_default()) }
         };
         let what = format!("{} to know what pods use", self.autoscaler);
         let measured = ctx.poll_until(&what, MEASURED_WITHIN, look).await;
-        measured
-            .map(|_| format!("{} has what it needs", self.autoscaler))
-            .map_err(|late| Finding::NotMeasured { message: late.last_seen })
+        measured.map_err(|late| Finding::NotMeasured { message: late.last_seen })
     }
 
     /// Whether the autoscaler has as many pods as its metrics ask for: neither its window nor its policies keep any.
@@ -159,11 +157,6 @@ pub fn merged(deployed: &Value, promised: &Value) -> Value {
 
 pub fn timed_out(after: Duration, last_seen: String) -> Finding {
     Finding::TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) }
-}
-
-/// As findings have times.
-pub fn micros(time: Duration) -> u64 {
-    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -31,8 +31,8 @@ pub trait TestDataset: Send + Sync {
     /// Deletes everything through the store itself.
     async fn wipe(&self) -> Result<(), Error>;
 
-    /// Whether every part of the store takes new data: how that was seen.
-    async fn takes_data(&self) -> Result<String, String>;
+    /// Whether every part of the store takes new data, or what is seen instead.
+    async fn takes_data(&self) -> Result<(), String>;
 
     /// Whether all that a restore has brought can be read, and nothing more comes in by itself: no member loads, replays a log, or
     /// catches up with others.

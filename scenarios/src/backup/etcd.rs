@@ -21,7 +21,7 @@ use gauntlet_core::dataset::etcd::EtcdDump;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Finding, Info, Proof, names};
+use gauntlet_core::{Capability, Control, Error, Finding, Info, Observed, Proof, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 
@@ -70,9 +70,8 @@ impl TestDataset for EtcdDataset<'_> {
         wiped.map(drop).map_err(|why| Error::harness(format!("the keys cannot be deleted: {why}")))
     }
 
-    async fn takes_data(&self) -> Result<String, String> {
-        let probed = self.keeper.tell(&["dataset", "etcd-probe"], ANSWERS_WITHIN).await?;
-        Ok(probed.trim().to_owned())
+    async fn takes_data(&self) -> Result<(), String> {
+        self.keeper.tell(&["dataset", "etcd-probe"], ANSWERS_WITHIN).await.map(drop)
     }
 
     /// All members follow one leader, by which everything is read.
@@ -123,8 +122,7 @@ async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>) -> Result<()
     let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
     let time = times.max().ok_or_else(|| Error::harness("the snapshot that was restored is gone"))?;
     let file = files::fill(pattern, time);
-    let control =
-        Control::from(Proof::Shown("everything was restored from the same backups without damage".to_owned()));
+    let control = Control::from(Proof::Shown(Observed::BackupsRestored));
     let mut tried = Vec::new();
     for damage in Damage::ALL {
         let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);

@@ -69,9 +69,8 @@ impl TestDataset for NatsDataset<'_> {
         wiped.map(drop).map_err(|why| Error::harness(format!("the streams cannot be deleted: {why}")))
     }
 
-    async fn takes_data(&self) -> Result<String, String> {
-        let probed = self.keeper.tell(&["dataset", "nats-probe"], READS_WITHIN).await?;
-        Ok(probed.trim().to_owned())
+    async fn takes_data(&self) -> Result<(), String> {
+        self.keeper.tell(&["dataset", "nats-probe"], READS_WITHIN).await.map(drop)
     }
 
     /// A stream that is not there does not come by itself.

@@ -100,12 +100,11 @@ impl TestDataset for RedisDataset<'_> {
         Ok(())
     }
 
-    async fn takes_data(&self) -> Result<String, String> {
+    async fn takes_data(&self) -> Result<(), String> {
         let view = self.keeper.ask(&["redis-cluster-view"], READS_WITHIN).await?;
         let view: Value = serde_json::from_str(&view).map_err(|error| error.to_string())?;
         let slots = view["writable_slots"].as_u64().unwrap_or(0);
-        let told = format!("{slots} of {SLOTS} slots take writes");
-        if slots == u64::from(SLOTS) { Ok(told) } else { Err(told) }
+        if slots == u64::from(SLOTS) { Ok(()) } else { Err(format!("{slots} of {SLOTS} slots take writes")) }
     }
 
     async fn is_at_rest(&self) -> Result<(), String> {

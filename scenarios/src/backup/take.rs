@@ -8,6 +8,7 @@ use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early,
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, names as checks};
 use gauntlet_engine::ScenarioContext;
@@ -171,7 +172,7 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
         Some(ended) if ended.succeeded => Ok(ended),
         Some(ended) => Err(Finding::message(&ended.why)),
         None => {
-            let after_us = u64::try_from(within.as_micros()).unwrap_or(u64::MAX);
+            let after_us = micros(within);
             Err(Finding::TimedOut { after_us, limit_us: None, last_seen: None })
         }
     }

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::poll::poll_until;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use std::time::Duration;
 
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
@@ -43,13 +43,13 @@ enum StoreState {
 }
 
 impl<K: TestDataset> Wipe<'_, K> {
-    async fn look(&self, wanted: StoreState) -> Result<String, String> {
+    async fn look(&self, wanted: StoreState) -> Result<Observed, String> {
         if matches!(wanted, StoreState::TakesData) {
-            return self.kept.takes_data().await;
+            return self.kept.takes_data().await.map(|()| Observed::StoreTakesData);
         }
         let dump = self.kept.dump().await?;
         if self.kept.is_empty(&dump) {
-            Ok("nothing of what was there can be read".to_owned())
+            Ok(Observed::StoreEmpty)
         } else {
             Err(format!("still there: {}", self.kept.summary(&dump)))
         }

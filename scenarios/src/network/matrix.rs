@@ -21,7 +21,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
-use gauntlet_core::matrix::{PolicyEffect, Seen};
+use gauntlet_core::matrix::PolicyEffect;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Info, Metric, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -103,7 +103,7 @@ impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
         let ctx = self.ctx;
         let canary = self.canary()?;
-        let control = canary.until(ctx.fault_context(), "before any policy", |seen| seen == Seen::Open).await;
+        let control = canary.is_answered(ctx.fault_context()).await;
         let controls = self.questions.controls();
         let before = self.ask("before", &controls, PATIENCE).await;
 

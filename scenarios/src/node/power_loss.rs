@@ -14,7 +14,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::scenario::ClusterNeed;
@@ -192,10 +192,6 @@ impl Cut {
             TimeWindow { from_us: self.at_us.saturating_sub(micros(may_lose)), to_us: self.at_us + micros(LATE) };
         (!may_lose.is_zero()).then_some(window)
     }
-}
-
-fn micros(time: Duration) -> u64 {
-    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
 struct Trial<'a> {

@@ -18,7 +18,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue, applied_folder};
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, Error, Finding, Proof, Subject, names};
+use gauntlet_core::{Check, Error, Finding, Observed, Proof, Subject, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
@@ -284,11 +284,9 @@ impl Fault for Commands<'_> {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
-            0 if self.has_failed.load(Ordering::Relaxed) => {
-                Proof::Shown("a command did not work, which is judged by itself".to_owned())
-            }
+            0 if self.has_failed.load(Ordering::Relaxed) => Proof::Shown(Observed::StepFailed),
             0 => Proof::Missing("every pod from before the commands is still there".to_owned()),
-            gone => Proof::Shown(format!("{gone} of {} pods from before the commands are gone", self.pods.len())),
+            gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
         }
     }
 
@@ -303,7 +301,7 @@ impl Fault for Commands<'_> {
         };
         let (what, progress) = ("Deployments to run their images from before", fault_context.progress.as_ref());
         match fault_context.view.until(what, SETTLES_WITHIN, progress, restored).await {
-            Ok(()) => Proof::Shown("all Deployments run the images from before".to_owned()),
+            Ok(()) => Proof::Shown(Observed::ImagesRestored),
             Err(error) => Proof::Missing(error.message),
         }
     }

@@ -16,7 +16,7 @@ use gauntlet_core::contract::migration::Migration;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Proof, Situation, names};
+use gauntlet_core::{Check, Error, Finding, Info, Observed, Proof, Situation, names};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
@@ -191,17 +191,17 @@ impl Fault for Steps<'_> {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if let Some(Err(_)) = self.ended.get() {
-            return Proof::Shown("a step failed, which is judged by itself".to_owned());
+            return Proof::Shown(Observed::StepFailed);
         }
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
             0 => Proof::Missing("every pod of the overlay before is still there".to_owned()),
-            gone => Proof::Shown(format!("{gone} of {} pods of the overlay before are gone", self.pods.len())),
+            gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
         }
     }
 
     async fn is_healed(&self, _: &FaultContext) -> Proof {
-        Proof::Shown("the release stays, so there is nothing to heal".to_owned())
+        Proof::Shown(Observed::NothingToHeal)
     }
 }
 

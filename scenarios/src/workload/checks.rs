@@ -14,12 +14,13 @@ use gauntlet_core::checks::input::{
 };
 use gauntlet_core::contract::objective::{Percent, RequestLimits};
 use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::proposal::services_of_stores;
 use gauntlet_core::{
-    Check, CheckResult, Control, Finding, Metric, Proof, Situation, Subject, Unit, expectation, names,
+    Check, CheckResult, Control, Finding, Metric, Observed, Proof, Situation, Subject, Unit, expectation, names,
 };
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
@@ -255,10 +256,6 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
     histories.check(ctx, CheckInput::Unavailability(input));
 }
 
-fn micros(time: Duration) -> u64 {
-    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
-}
-
 /// The shortest time without an answer that counts against a Service where the contract says nothing: scenarios allow it, or more.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
@@ -266,8 +263,7 @@ pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
     let clients = Client::of_load(ctx.deployment(), &ctx.endpoints, histories.load);
     if clients.is_empty() {
-        let why = "the deployment has nothing that clients could use: only pods are watched";
-        return Proof::Shown(why.to_owned()).into();
+        return Proof::Shown(Observed::NoClients).into();
     }
     let input = LoadControl {
         clients: clients.into_iter().map(load_client).collect(),

@@ -64,7 +64,7 @@ async fn an_outage_of_a_node_that_nobody_hears_proves_nothing(fault_context: &Fa
     shown(first.effect())?;
     let second = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
     let vacuous = matches!(second.effect(), Proof::Missing(why) if why.contains("silence shows nothing"));
-    check(vacuous, format!("a vacuous outage has diagnostics: {:?}", second.effect()))?;
+    check(vacuous, format!("a vacuous outage has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
     shown(&first.heal().await.map_err(text)?)
 }

@@ -36,8 +36,8 @@ pub async fn a_cut_is_proven_and_healed(fault_context: &FaultContext) -> Outcome
 async fn a_cut_of_those_who_cannot_talk_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let second = inject(fault_context, CutTraffic::one_way(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
-    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.contains("was answered before"));
-    check(vacuous, format!("a vacuous cut has diagnostics: {:?}", second.effect()))?;
+    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.contains("silence shows nothing"));
+    check(vacuous, format!("a vacuous cut has a proof: {:?}", second.effect()))?;
     second.heal().await.map_err(text)?;
     shown(&first.heal().await.map_err(text)?)
 }

@@ -3,6 +3,7 @@
 use super::references::Existing;
 use crate::ready::{counts, find, is_finished, is_ready, job_condition, pod_problem};
 use crate::view::Snapshot;
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::StartupCause;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
@@ -81,7 +82,7 @@ pub fn unready(
     let unready = workloads.iter().filter(|workload| {
         workload.is_unready(snapshot) && !problems.iter().any(|problem| problem.workload == **workload)
     });
-    let after_us = u64::try_from(after.as_micros()).unwrap_or(u64::MAX);
+    let after_us = micros(after);
     let problem = |workload: &Workload| {
         let pod = workload.pods(snapshot).find(|pod| !is_ready(pod) && !is_finished(pod));
         let mut message = pod.and_then(|pod| pod_problem(pod)).unwrap_or_else(|| workload.progress(snapshot));

@@ -1,5 +1,6 @@
 //! Accepted jobs against how they ended: every one, once.
 
+use crate::duration::micros;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -72,7 +73,7 @@ pub fn refusal(history: &History) -> Option<&str> {
 /// none. The time is known of systems that tell of their runs. Jobs that have not ended are found by [`check`].
 pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
     let accepted = Report::default().accept(history);
-    let limit_us = u64::try_from(within.as_micros()).unwrap_or(u64::MAX);
+    let limit_us = micros(within);
     let (mut states, mut late) = (BTreeMap::<String, u64>::new(), 0);
     for (job, end) in ends(history).iter().filter(|(_, end)| end.terminal) {
         let (Some(acked_us), Some(state)) = (accepted.get(job), end.state) else { continue };

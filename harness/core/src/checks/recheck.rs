@@ -119,9 +119,10 @@ fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, C
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Proof;
     use crate::check::Check;
     use crate::checkers::{Anomalies, Shortfall};
-    use crate::verdict::{FaultId, Proof, Reason};
+    use crate::verdict::{FaultId, Reason};
 
     fn result(name: &str, outcome: Outcome) -> CheckResult {
         Check::new("s", name, "p").with_outcome(outcome, Finding::AsExpected)
@@ -148,7 +149,7 @@ mod tests {
     }
 
     fn seen(checks: &[(&str, Outcome)]) -> Observations {
-        let shown = || Proof::Shown("seen".into());
+        let shown = || Proof::Shown(crate::Observed::StoreEmpty);
         let fault = FaultRecord::new(FaultId::new("kill", 1), "kill", clean());
         Observations {
             faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],

@@ -273,7 +273,7 @@ mod tests {
             ),
         ];
         records.extend(more.into_iter().map(|(at, event)| Record::new(zero + at, event)));
-        let proof = gauntlet_core::Proof::Shown("seen".into());
+        let proof = gauntlet_core::Proof::Shown(gauntlet_core::Observed::StoreEmpty);
         records.push(Record::new(zero + healed, Event::FaultHealed { scenario: A.into(), fault: fault(), proof }));
         RunModel::of(&records)
     }

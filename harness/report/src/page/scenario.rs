@@ -7,7 +7,8 @@ use super::timeline::{self, Timeline};
 use super::view::{anchor, duration};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
-use crate::text::verdict::{claimed, control, proof, reasons};
+use crate::text::proof::proof;
+use crate::text::verdict::{claimed, control, reasons};
 use crate::text::words::{group, number, sentence};
 use crate::timeline::{ScenarioTimeline, moments, offset};
 use chrono::DateTime;
@@ -229,8 +230,8 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
 
 fn fault(fault: &FaultRecord) -> FaultView {
     let pieces = [
-        (Claim::Effect, fault.effect.is_shown(), proof(&fault.effect).to_owned()),
-        (Claim::Healed, fault.healed.is_shown(), proof(&fault.healed).to_owned()),
+        (Claim::Effect, fault.effect.is_shown(), proof(&fault.effect)),
+        (Claim::Healed, fault.healed.is_shown(), proof(&fault.healed)),
         (Claim::Control, fault.control.is_clean(), control(&fault.control)),
     ];
     FaultView {

@@ -4,7 +4,7 @@ use crate::matrix;
 use crate::text::check::{detail, title, word};
 use crate::text::metric;
 use crate::text::promise::word_of_check;
-use crate::text::verdict::proof;
+use crate::text::proof::proof;
 use crate::text::words::{self, plural};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};

@@ -267,6 +267,7 @@ pub fn finding(finding: &Finding) -> String {
     match finding {
         Finding::AsExpected => "as expected".to_owned(),
         Finding::Message { text } => text.clone(),
+        Finding::Observed { observed } => super::proof::observed(observed),
         Finding::Volume { state } => super::volume::volume(state),
         Finding::NoRollback { is_paused: true } => "it is paused".to_owned(),
         Finding::NoRollback { is_paused: false } => "no rollout history found".to_owned(),

@@ -3,7 +3,8 @@
 //!
 //! - [`check`]: titles of checks, and what they saw
 //! - [`summary`]: what is broken, in one sentence
-//! - [`verdict`]: why a scenario has its verdict; proofs and controls
+//! - [`verdict`]: why a scenario has its verdict; controls
+//! - [`proof`]: what shows that a fault took effect, and that it is healed
 //! - [`anomaly`]: what client histories hold that must not be, and what they lack
 //! - [`metric`]: names of metrics
 //! - [`matrix`]: cells of the network matrix
@@ -26,6 +27,7 @@ pub mod metric;
 pub mod mistake;
 pub mod not_observed;
 pub mod promise;
+pub mod proof;
 pub mod startup;
 pub mod summary;
 pub mod verdict;

@@ -3,9 +3,10 @@
 use super::anomaly;
 use super::check::{detail, title};
 use super::not_observed::not_observed;
+use super::proof::proof;
 use super::words::list;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
-use gauntlet_core::{Finding, Observations, Outcome, Proof, Verdict};
+use gauntlet_core::{Finding, Observations, Outcome, Verdict};
 
 /// What stands between a verdict and a pass, a sentence each: errors and missing proofs, then what looks broken.
 pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
@@ -42,8 +43,8 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
 
 fn unproven(fault: &FaultRecord, claim: Claim) -> String {
     let why = match claim {
-        Claim::Effect => proof(&fault.effect).to_owned(),
-        Claim::Healed => proof(&fault.healed).to_owned(),
+        Claim::Effect => proof(&fault.effect),
+        Claim::Healed => proof(&fault.healed),
         Claim::Control => control(&fault.control),
     };
     format!("not proven that the fault `{}` {}: {why}", fault.description, claimed(claim))
@@ -55,13 +56,6 @@ pub fn claimed(claim: Claim) -> &'static str {
         Claim::Effect => "took effect",
         Claim::Healed => "was healed",
         Claim::Control => "has a clean control",
-    }
-}
-
-/// What was observed, or why nothing was.
-pub fn proof(proof: &Proof) -> &str {
-    match proof {
-        Proof::Shown(text) | Proof::Missing(text) => text,
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::backup::names;
 use crate::backup::take::Entry;
 use gauntlet_cluster::jobs::Ended;
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{JobEnd, LeftFiles};
 use gauntlet_core::{Check, CheckResult, Finding, Outcome};
 use serde_json::{Value, json};
@@ -29,7 +30,7 @@ pub fn incomplete(
     let end = match ended {
         Some(ended) if ended.succeeded => JobEnd::Succeeded,
         Some(ended) => JobEnd::Failed { message: ended.why.clone() },
-        None => JobEnd::Running { after_us: u64::try_from(within.as_micros()).unwrap_or(u64::MAX) },
+        None => JobEnd::Running { after_us: micros(within) },
     };
     let files = match left {
         Ok(names) => LeftFiles::Listed { names: names.into_iter().collect() },

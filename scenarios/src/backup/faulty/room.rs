@@ -15,7 +15,7 @@ use gauntlet_cluster::claims::MOUNT;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::jobs;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -155,20 +155,18 @@ impl Fault for SmallVolume {
             count => Err(format!("{count} left")),
         };
         match fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await {
-            Ok(()) => Proof::Shown("the small volumes went with their pods".to_owned()),
+            Ok(()) => Proof::Shown(Observed::SmallVolumesGone),
             Err(trouble) => Proof::Missing(trouble.message),
         }
     }
 }
 
 impl SmallVolume {
-    fn is_too_small(&self, told: &str) -> Result<String, String> {
+    fn is_too_small(&self, told: &str) -> Result<Observed, String> {
         let Measured { fits, refusal } =
             serde_json::from_str(told).map_err(|error| format!("the volume was not measured: {error}"))?;
         match refusal {
-            Some(refusal) if fits < self.need => {
-                Ok(format!("writes to the volume end after {fits} bytes ({refusal}); the backup took {}", self.need))
-            }
+            Some(message) if fits < self.need => Ok(Observed::VolumeFull { fits, needed: self.need, message }),
             _ => Err(format!("the volume took {fits} bytes, the backup {}", self.need)),
         }
     }

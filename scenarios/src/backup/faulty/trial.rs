@@ -16,7 +16,7 @@ use gauntlet_chaos::cut::CutFile;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::{Check, Control, Error, Finding, Proof, Situation, names};
+use gauntlet_core::{Check, Control, Error, Finding, Observed, Proof, Situation, names};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::experiment::Ongoing;
 use std::time::Duration;
@@ -271,7 +271,7 @@ impl<K: TestDataset> Trial for BackupTrial<'_, K> {
         match measured {
             Err(finding) => self.ctx.record(self.check(names::BACKUP_WITH_ROOM).unknown(finding)),
             Ok(need) => {
-                let control = Proof::Shown(format!("the job succeeded without any fault and took {need} bytes"));
+                let control = Proof::Shown(Observed::BackupTaken { size: need });
                 self.healthy = Some(Healthy { before, time, need, control: control.into() });
             }
         }

@@ -57,14 +57,13 @@ impl TestDataset for PostgresDataset<'_> {
         wiped.map(drop).map_err(|why| Error::harness(format!("the tables cannot be deleted: {why}")))
     }
 
-    async fn takes_data(&self) -> Result<String, String> {
-        let probed = self.keeper.tell(&["dataset", "postgres-probe"], ANSWERS_WITHIN).await?;
-        Ok(probed.trim().to_owned())
+    async fn takes_data(&self) -> Result<(), String> {
+        self.keeper.tell(&["dataset", "postgres-probe"], ANSWERS_WITHIN).await.map(drop)
     }
 
     /// A server that still replays its log takes no data.
     async fn is_at_rest(&self) -> Result<(), String> {
-        self.takes_data().await.map(drop)
+        self.takes_data().await
     }
 
     async fn moment(&self, within: Duration) -> Result<RecoveryMoment, Error> {

@@ -1,0 +1,165 @@
+//! What shows that a fault took effect, that it is healed, or that all was well without it: as data, which reports turn into sentences.
+
+use crate::matrix::Seen;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What was observed in support of a claim about a fault, or why it could not be shown.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Proof {
+    Shown(Observed),
+    /// An error, or what was seen instead.
+    Missing(String),
+}
+
+impl Proof {
+    /// Nobody has looked yet: how every proof starts.
+    pub fn not_looked_at() -> Self {
+        Self::Missing("was never looked at".to_owned())
+    }
+
+    pub fn is_shown(&self) -> bool {
+        matches!(self, Self::Shown(_))
+    }
+}
+
+/// What a proof consists of. Times are in microseconds, sizes in bytes.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Observed {
+    /// The container ended by SIGKILL. Where the node has started another one in its place, that one is paused.
+    ContainerKilled { container: String, is_successor_paused: bool },
+    /// Another container runs in the place of the killed one.
+    ContainerRuns { container: String, restarts: i32 },
+    /// So many of the pods that were to go are gone.
+    PodsGone { gone: usize, of: usize },
+    /// A workload has as many pods as before the fault.
+    ReplicasRestored { workload: String, replicas: i32 },
+    /// What an autoscaler measures, in percent of the pods' requests.
+    CpuUsed { autoscaler: String, percent: i32 },
+
+    /// The field of that name in the spec of a node.
+    Unschedulable { node: String, is_set: bool },
+    /// Nodes have not renewed their leases for that time, and connections to their pods are no longer answered.
+    NodesOut { nodes: Vec<String>, us: u64, connections: Connections },
+    /// Nodes renew their leases again.
+    NodesBack { nodes: Vec<String>, containers: NodeContainers },
+    /// Nodes start containers again, and what is still missing there.
+    NodesStartContainers { nodes: Vec<String>, last_seen: String },
+    /// The API server refuses connections, and what its client says of that.
+    ApiRefuses { message: String },
+    /// The API server is ready, nodes renew their leases, and watches are current.
+    ApiBack,
+
+    /// Connections that were answered before are not, and packets were dropped meanwhile.
+    Cut { connections: Connections, dropped: u64 },
+    /// So many of the packets that were counted were dropped.
+    PacketsDropped { dropped: u64, of: u64 },
+    /// Connections take at least that time, and so many packets were held back.
+    Delayed { connections: Connections, us: u64, packets: u64 },
+    /// Connections are answered again; within that time, where they were delayed.
+    Answered {
+        connections: Connections,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        within_us: Option<u64>,
+    },
+    /// What the last connections from one pod of ours to another came to, under a NetworkPolicy that denies them or without one.
+    Canary { pod: String, target: String, seen: Vec<Seen>, has_policy: bool },
+
+    /// The controllers of so many workloads have acted on a change.
+    RolloutBegun { workloads: usize },
+    /// New pods of so many Deployments cannot start.
+    ReleaseCannotStart { deployments: usize },
+    /// New pods of so many Deployments have replaced all others.
+    ReleaseRolledOut { deployments: usize },
+    /// No pod of a release is left.
+    ReleaseGone,
+    /// All Deployments have the images from before.
+    ImagesRestored,
+    /// The pod that migrated a database was killed in the middle of a step.
+    MigrationKilled { pod: String },
+    /// A step of a documented procedure failed, which a check of its own judges.
+    StepFailed,
+    /// Fields of an object have other values than before.
+    FieldsChanged,
+    /// They have the values from before.
+    FieldsRestored,
+
+    /// No pod of a StatefulSet runs, and so many claims are gone.
+    ClaimsGone { claims: usize },
+    /// So many pods run on new volumes.
+    NewVolumes { pods: i32 },
+    /// Writes to a volume fail after `fits` with that message, and the backup needs more.
+    VolumeFull { fits: u64, needed: u64, message: String },
+    /// The pods with the small volumes are gone.
+    SmallVolumesGone,
+    /// A file is shorter than it was.
+    FileTruncated { file: String, size: u64, of: u64 },
+    /// A file has its size and other content.
+    FileCorrupted { file: String, size: u64 },
+    /// A file is as it was.
+    FileRestored { file: String, size: u64 },
+    /// Nothing of what a store held can be read.
+    StoreEmpty,
+    /// A store takes new data.
+    StoreTakesData,
+
+    /// The fault stays, or Kubernetes repairs what it did.
+    NothingToHeal,
+
+    /// Without a fault: the deployment has nothing that clients could use.
+    NoClients,
+    /// Without a fault: these autoscalers have their metrics.
+    AutoscalersActive { autoscalers: Vec<String> },
+    /// Without a fault: the job of a backup succeeded, and its files have that size.
+    BackupTaken { size: u64 },
+    /// Without a fault: the same backups were restored.
+    BackupsRestored,
+
+    /// What an older version of Gauntlet recorded, in its words.
+    #[serde(untagged)]
+    Recorded(String),
+}
+
+/// Connections between pods that were tried.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+pub struct Connections {
+    /// On how many paths, each from a pod to a port; at least one. The other fields are those of the first.
+    pub paths: usize,
+    /// `NAMESPACE/POD`
+    pub from: String,
+    /// The same, or an address.
+    pub to: String,
+    pub port: u16,
+}
+
+/// What became of the containers on nodes that were out of service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+pub struct NodeContainers {
+    /// How many ran before in the pods that are still there.
+    pub before: usize,
+    /// How many of these were not restarted.
+    pub kept: usize,
+    /// How many pods have left the nodes.
+    pub pods_gone: usize,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_proof_is_recorded_as_data_and_the_sentences_of_older_runs_are_read() {
+        for (recorded, expected) in [
+            (json!({"shown": {"kind": "pods-gone", "gone": 1, "of": 2}}), Observed::PodsGone { gone: 1, of: 2 }),
+            (json!({"shown": {"kind": "api-back"}}), Observed::ApiBack),
+            (json!({"shown": "2 pods are gone"}), Observed::Recorded("2 pods are gone".to_owned())),
+        ] {
+            let proof: Proof = serde_json::from_value(recorded.clone()).unwrap();
+            assert_eq!(proof, Proof::Shown(expected));
+            assert_eq!(json!(proof), recorded);
+        }
+    }
+}
