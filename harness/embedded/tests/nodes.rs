@@ -55,6 +55,8 @@ fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(Lab) -> F) 
                 root: root_of(&sandbox, &cluster),
                 admin: admin::Client::new(cluster.admin_socket()),
             };
+            // Pods that only prefer it would go to a node that is ready sooner.
+            lab.node_is("True", &[]).await?;
             let outcome = test(lab).await;
             cluster.stop(DEADLINE).await?;
             outcome
