@@ -15,7 +15,7 @@ use golden_replay::known::{self, Known, verdict};
 use golden_replay::replay;
 use libtest_mimic::{Arguments, Failed, Trial};
 use tokio::runtime::Runtime;
-use tokio::sync::{Mutex, RwLock};
+use tokio::sync::Mutex;
 
 /// The recordings mostly wait; more of them at once than there are cores.
 const AT_ONCE: usize = 6;
@@ -40,15 +40,18 @@ fn main() {
     conclusion.exit();
 }
 
-/// What the replays share: a cluster, launched when the first of them needs it.
+/// What the replays share: clusters, each launched when the first of them needs it.
 struct Stage {
     runtime: Runtime,
-    /// The error of a launch that failed is that of all replays: nobody tries again.
-    cluster: Mutex<Option<Result<Cluster, String>>>,
-    /// Held by all replays, and alone by those that change nodes.
-    nodes: RwLock<()>,
+    /// For replays that run at the same time.
+    shared: Mutex<Launched>,
+    /// For those that change nodes, one after the other.
+    exclusive: Mutex<Launched>,
     known: Known,
 }
+
+/// The error of a launch that failed is that of all replays: nobody tries again.
+type Launched = Option<Result<Cluster, String>>;
 
 struct Cluster {
     handle: Handle,
@@ -68,8 +71,8 @@ fn stage() -> Result<(Arc<Stage>, Vec<Trial>), Failed> {
     let names: Vec<String> = ordered.iter().map(|(_, file)| stem(file)).collect();
     let stage = Arc::new(Stage {
         runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
-        cluster: Mutex::new(None),
-        nodes: RwLock::new(()),
+        shared: Mutex::new(None),
+        exclusive: Mutex::new(None),
         known: known::parse(&std::fs::read_to_string(folder.join("known-differences.yaml"))?, &names)?,
     });
     let trials = ordered.into_iter().map(|(exclusive, file)| {
@@ -89,40 +92,39 @@ fn stem(file: &Path) -> String {
 impl Stage {
     fn replay(&self, file: &Path, exclusive: bool) -> Result<(), Failed> {
         let differences = self.runtime.block_on(async {
-            let (_shared, _alone);
             if exclusive {
-                _alone = self.nodes.write().await;
-            } else {
-                _shared = self.nodes.read().await;
+                let mut cluster = self.exclusive.lock().await;
+                return replay::differences(&*client(&mut cluster).await?, file).await;
             }
-            replay::differences(&*self.client().await?, file).await
+            let client = client(&mut *self.shared.lock().await).await?;
+            replay::differences(&client, file).await
         })?;
         Ok(verdict(&differences, self.known.get(&stem(file)))?)
     }
 
-    async fn client(&self) -> Result<Arc<Client>, Failed> {
-        let mut cluster = self.cluster.lock().await;
-        if cluster.is_none() {
-            let launched = Cluster::launch().await.map_err(|error| error.message().unwrap_or("failed").to_owned());
-            *cluster = Some(launched);
-        }
-        match &*cluster {
-            Some(Ok(cluster)) => Ok(cluster.client.clone()),
-            Some(Err(error)) => Err(format!("there is no cluster: {error}").into()),
-            None => Err("there is no cluster".into()),
-        }
-    }
-
-    /// Ends the cluster, if there is one.
+    /// Ends the clusters that there are.
     fn clear(&self) {
         self.runtime.block_on(async {
-            if let Some(Ok(cluster)) = self.cluster.lock().await.take()
-                && let Err(error) = cluster.handle.stop(DEADLINE).await
-            {
-                eprintln!("the cluster did not end in order: {error}");
+            for cluster in [&self.shared, &self.exclusive] {
+                if let Some(Ok(cluster)) = cluster.lock().await.take()
+                    && let Err(error) = cluster.handle.stop(DEADLINE).await
+                {
+                    eprintln!("the cluster did not end in order: {error}");
+                }
             }
         });
     }
+}
+
+async fn client(cluster: &mut Launched) -> Result<Arc<Client>, Failed> {
+    let launched = match cluster {
+        Some(launched) => launched,
+        None => cluster.insert(Cluster::launch().await.map_err(|error| error.message().unwrap_or("failed").to_owned())),
+    };
+    launched
+        .as_ref()
+        .map(|cluster| cluster.client.clone())
+        .map_err(|error| format!("there is no cluster: {error}").into())
 }
 
 impl Cluster {

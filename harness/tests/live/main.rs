@@ -18,6 +18,7 @@ mod setup_fails;
 
 live_test::main_of_waiting_tests![
     ordinary_user::an_ordinary_user_gets_the_verdicts_of_demanding_scenarios,
+    init::a_broken_guess_is_a_note_and_fails_once_it_is_confirmed,
     outside::clients_are_answered_over_every_protocol,
     outside::another_certificate_than_that_of_the_ingress_is_found,
     outside::a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,
@@ -48,7 +49,6 @@ live_test::main_of_waiting_tests![
     init::an_overlay_is_referred_to,
     init::only_a_proposal_that_is_there_is_accepted,
     init::a_folder_of_manifests_gets_a_kustomization_that_refers_to_them,
-    init::a_broken_guess_is_a_note_and_fails_once_it_is_confirmed,
     remarks::what_does_not_fit_the_contract_or_the_cluster_is_said_before_there_is_a_cluster,
     remarks::a_contract_without_promises_is_compared_with_the_manifests_too,
     setup_fails::an_overlay_that_does_not_render_is_bad_input,

@@ -46,7 +46,11 @@ pub async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
     is_proven_and_healed(&fault_context, NodeOutage::stop(NODE), true).await?;
     machine.was_told(&["docker kill node-1", "docker start node-1"])?;
     is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE), true).await?;
-    machine.was_told(&["docker pause node-1", "docker unpause node-1"])?;
+    machine.was_told(&["docker pause node-1", "docker unpause node-1"])
+}
+
+pub async fn disconnects_and_shapes(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
     is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE), true).await?;
     machine.was_told(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
     check(!machine.calls().contains("docker restart"), "a node that has its address was started again")?;
@@ -63,8 +67,16 @@ pub async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
 
 pub async fn finds_nodes_changed(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    what_is_so_already_is_no_trouble(&fault_context, &machine).await?;
-    what_a_node_sends_is_shaped_on_the_device_that_it_has(&fault_context, &machine).await?;
+    what_is_so_already_is_no_trouble(&fault_context, &machine).await
+}
+
+pub async fn finds_devices_changed(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
+    what_a_node_sends_is_shaped_on_the_device_that_it_has(&fault_context, &machine).await
+}
+
+pub async fn finds_addresses_changed(fault_context: &FaultContext) -> Outcome {
+    let (machine, fault_context) = hand_over(fault_context).await?;
     a_node_that_comes_back_with_another_address_is_started_again(&fault_context, &machine).await
 }
 

@@ -9,6 +9,7 @@ mod support;
 mod traffic;
 
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::outage::Outage;
 use libtest_mimic::Trial;
 use support::{Outcome, on_a_cluster};
 
@@ -19,25 +20,24 @@ fn main() -> std::process::ExitCode {
         return gauntlet_agent::dispatch(arguments);
     }
     let arguments = live_test::waiting_arguments();
+    // The proof of each outage of a node waits for 20 s: tests with two of them come first. The first word names the cluster.
     let trials = vec![
-        trial("traffic_is_cut_degraded_and_healed_with_proof", async |fault_context| {
-            traffic::all(&fault_context).await
+        trial("docker_takes_nodes_and_gives_them_back_with_proof", async |it| kind::takes_and_gives_back(&it).await),
+        trial("nodes_in_dockers_hands_may_be_out_already", async |it| kind::finds_nodes_changed(&it).await),
+        trial("shaping_finds_the_device_that_a_node_has_now", async |it| kind::finds_devices_changed(&it).await),
+        trial("what_docker_refuses_is_undone_or_stays_on_record", async |it| kind::refuses(&it).await),
+        trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_anybody", async |it| {
+            outage::of_a_frozen_node(&it).await
         }),
-        trial("agents_have_power_over_pods_where_the_api_has_none", async |fault_context| {
-            node_agents::all(&fault_context).await
+        trial("networks_of_docker_are_disconnected_and_shaped_with_proof", async |it| {
+            kind::disconnects_and_shapes(&it).await
         }),
-        trial("docker_takes_nodes_and_gives_them_back_with_proof", async |fault_context| {
-            kind::takes_and_gives_back(&fault_context).await
-        }),
-        trial("nodes_in_dockers_hands_may_be_there_already_or_have_changed", async |fault_context| {
-            kind::finds_nodes_changed(&fault_context).await
-        }),
-        trial("what_docker_refuses_is_undone_or_stays_on_record", async |fault_context| {
-            kind::refuses(&fault_context).await
-        }),
-        trial("nodes_are_stopped_frozen_and_healed_with_proof", async |fault_context| {
-            outage::all(&fault_context).await
-        }),
+        trial("another_address_makes_docker_restart_the_node", async |it| kind::finds_addresses_changed(&it).await),
+        trial("stopped_nodes_are_healed_with_proof", async |it| outage::of_a_node(&it, Outage::Stop).await),
+        trial("disconnected_nodes_are_healed_with_proof", async |it| outage::of_a_node(&it, Outage::Disconnect).await),
+        trial("api_servers_are_stopped_and_healed_with_proof", async |it| outage::of_the_api_server(&it).await),
+        trial("traffic_is_cut_degraded_and_healed_with_proof", async |it| traffic::all(&it).await),
+        trial("agents_have_power_over_pods_where_the_api_has_none", async |it| node_agents::all(&it).await),
     ];
     libtest_mimic::run(&arguments, trials).exit_code()
 }

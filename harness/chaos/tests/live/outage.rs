@@ -11,13 +11,21 @@ use libtest_mimic::Failed;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-pub async fn all(fault_context: &FaultContext) -> Outcome {
-    run_pods(fault_context, &[("a", "node-1"), ("client", "node-2")]).await?;
-    for outage in [Outage::Stop, Outage::Disconnect] {
-        an_outage_is_proven_and_healed(fault_context, outage).await?;
-    }
+const PODS: [(&str, &str); 2] = [("a", "node-1"), ("client", "node-2")];
+
+pub async fn of_a_node(fault_context: &FaultContext, outage: Outage) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
+    an_outage_is_proven_and_healed(fault_context, outage).await
+}
+
+pub async fn of_a_frozen_node(fault_context: &FaultContext) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
     an_outage_of_a_node_that_nobody_hears_proves_nothing(fault_context).await?;
-    another_process_heals_a_frozen_node(fault_context).await?;
+    another_process_heals_a_frozen_node(fault_context).await
+}
+
+pub async fn of_the_api_server(fault_context: &FaultContext) -> Outcome {
+    run_pods(fault_context, &PODS).await?;
     pods_answer_without_the_api_server(fault_context).await?;
     another_process_brings_the_api_server_back(fault_context).await
 }
