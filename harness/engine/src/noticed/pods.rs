@@ -51,7 +51,7 @@ impl ReadyPods {
     pub fn moved(&self, workload: &Workload, snapshot: &Snapshot) -> Vec<String> {
         let now: BTreeMap<String, &Arc<Pod>> = workload
             .pods(snapshot)
-            .filter(|pod| pod.metadata.deletion_timestamp.is_none())
+            .filter(|pod| pod.metadata.deletion_timestamp.is_none() && !has_failed(pod))
             .filter_map(|pod| Some((pod.uid()?, pod)))
             .collect();
         let new: Vec<&Arc<Pod>> =
@@ -64,6 +64,11 @@ impl ReadyPods {
         };
         gone.filter(is_replaced).filter(is_on_node).map(|pod| pod.name_any()).collect()
     }
+}
+
+/// The object of a pod that its node has evicted stays, in this phase.
+fn has_failed(pod: &Pod) -> bool {
+    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Failed"))
 }
 
 /// How often its containers were restarted.
@@ -120,11 +125,14 @@ mod tests {
         let workload = Workload::new("StatefulSet", "shop", "db");
         let (early, late) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:20Z");
         let first = ReadyPods::of(&workload, &snapshot(&[pod("a", "1", "True", early)], false));
+        let mut evicted = pod("a", "1", "False", late);
+        evicted["status"]["phase"] = "Failed".into();
         for (now, closed, unready, moved) in [
             (vec![pod("a", "1", "True", early)], false, 0, 0),
             (vec![pod("a", "1", "False", late)], false, 1, 0),
             (vec![pod("a", "1", "True", late)], false, 1, 0),
             (vec![pod("b", "1", "True", late)], false, 0, 1),
+            (vec![evicted, pod("b", "1", "True", late)], false, 1, 1),
             // A new version, fewer replicas, a node that is emptied.
             (vec![pod("b", "2", "True", late)], false, 0, 0),
             (vec![], false, 0, 0),
