@@ -89,8 +89,9 @@ async fn engine(ctx: &ScenarioContext, policy: &Policy) -> Result<Engine, Error>
     let is_it =
         |object: &&Value| object["kind"] == policy.kind.as_str() && object["metadata"]["name"] == policy.name.as_str();
     let Some(deployed) = ctx.deployed_objects().iter().find(is_it) else {
-        // Simulated clusters get no objects that have no effect there.
-        return Ok(if ctx.cluster().is_simulated() { Engine::Absent } else { Engine::WithoutPolicy });
+        // What would have no effect on this cluster is not deployed there.
+        let is_left_out = ctx.rendered_objects().await?.iter().chain(ctx.left_out()).any(|object| is_it(&object));
+        return Ok(if is_left_out { Engine::Absent } else { Engine::WithoutPolicy });
     };
     let text = |field: &Value| field.as_str().unwrap_or_default().to_owned();
     let types = TypeMeta { api_version: text(&deployed["apiVersion"]), kind: policy.kind.clone() };
