@@ -117,12 +117,10 @@ pub enum Finding {
         requests: u64,
         limit_us: u64,
     },
-    /// What became of operations that must not be acknowledged, and how long the slowest refusal took.
+    /// What became of operations that must not be acknowledged.
     Refusals {
         refused: u64,
         acknowledged: u64,
-        slowest_us: u64,
-        limit_us: u64,
     },
 
     /// Requests that must not succeed, and how many did.

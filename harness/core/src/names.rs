@@ -77,7 +77,6 @@ names! {
     PODS_STAY = "pods-stay",
     PRIMARY_REJOINS = "primary-rejoins",
     PROCEDURE_WORKS = "procedure-works",
-    PUBLISH_REFUSED_IN_TIME = "publish-refused-in-time",
     QUORUM_KEPT = "quorum-kept",
     RATE_LIMITED = "rate-limited",
     REACHABILITY = "reachability",

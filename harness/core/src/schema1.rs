@@ -141,7 +141,7 @@ const BEGINNINGS: [(&str, &str); 10] = [
     ("every replica is current again after ", names::REPLICAS_CURRENT),
     ("the system is in its steady state after ", names::STEADY_STATE),
     ("nothing is acknowledged with ", names::NOTHING_ACKNOWLEDGED),
-    ("a publish ends in an error in time with ", names::PUBLISH_REFUSED_IN_TIME),
+    ("a publish ends in an error in time with ", "publish-refused-in-time"),
     ("everything acknowledged before the backup is back ", names::DATA_RESTORED),
     ("the documented restore works ", names::RESTORE_WORKS),
     ("nothing incomplete reports success ", names::INCOMPLETE_BACKUP_REPORTED),
@@ -623,7 +623,6 @@ pub fn saved_input(scenario: &str, line: &str) -> Result<SavedInput, String> {
         "refusals" => {
             old["check"] = check(&format!("nothing is acknowledged with {}", text(&old["when"])));
             rename(&mut old, "without", "window");
-            rename(&mut old, "within_us", "limit_us");
             "refusals"
         }
         "matrix" => {

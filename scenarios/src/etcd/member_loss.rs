@@ -296,7 +296,7 @@ mod tests {
     #[test]
     fn an_etcd_of_three_members_survives_a_loss_in_the_time_that_is_promised() {
         let objective = "consensus: [{store: db, resume: {elections: 1, plus: 1s, atMost: 9s}, \
-            restore: {elections: 2, plus: 1s, atMost: 9s}, wholeWithin: 30s, refuseWithin: 5s, forgottenAcksWithin: 0s, promise: ha}]";
+            restore: {elections: 2, plus: 1s, atMost: 9s}, wholeWithin: 30s, forgottenAcksWithin: 0s, promise: ha}]";
         for (kind, members, objectives, expected) in [
             ("etcd", (3, 3), "", Some((10, expectation::SERVES.id))),
             ("etcd", (3, 3), objective, Some((3, "ha"))),

@@ -4,9 +4,9 @@
 
 use super::checks::{self, Window};
 use super::members::Members;
-use super::quorum_loss::{await_restart, check_refusals};
+use super::quorum_loss::await_restart;
 use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
-use crate::workload::checks::{Served, messages, served};
+use crate::workload::checks::{Served, messages, refusals, served};
 use crate::workload::fleet::Histories;
 use crate::workload::{Fleet, Load, now_us, start_load};
 use gauntlet_chaos::traffic::CutTraffic;
@@ -173,7 +173,8 @@ impl Cut {
     /// Checks that the client on the side of the few got nothing acknowledged, and that those on the other side were served.
     fn check(&self, ctx: &ScenarioContext, jetstream: JetStream<'_>, histories: &Histories) {
         let situation = || self.window.situation.clone();
-        check_refusals(ctx, jetstream, histories, &self.victim, situation(), self.during);
+        let check = ctx.check(names::NOTHING_ACKNOWLEDGED, jetstream.promise()).when(situation());
+        refusals(ctx, histories, &self.victim, check, self.during);
         for (client, _) in histories.pinned(ctx.deployment()).filter(|(client, _)| *client != self.victim) {
             // Such a client has the name of the pod that it knows.
             let check = ctx.check(names::MAJORITY_SERVED, jetstream.promise()).about(Subject::pod(client));

@@ -6,15 +6,15 @@ use super::checks::{self, Window};
 use super::members::Members;
 use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
 use crate::running::{self, Running};
-use crate::workload::fleet::Histories;
-use crate::workload::{self, now_us, start_load};
+use crate::workload::checks::refusals;
+use crate::workload::{now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation};
+use gauntlet_core::{Error, Info, Situation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 
@@ -72,7 +72,8 @@ impl Scenario for QuorumLoss {
 
         ctx.phase(Phase::Judge);
         let without = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };
-        check_refusals(ctx, jetstream, &histories, jetstream.name(), Situation::QuorumLost, without);
+        let check = ctx.check(names::NOTHING_ACKNOWLEDGED, jetstream.promise()).when(Situation::QuorumLost);
+        refusals(ctx, &histories, jetstream.name(), check, without);
         let alone_until_us = observed.effective_us + LOST_QUORUM.as_micros() as u64;
         let window = Window {
             situation: Situation::QuorumLost,
@@ -117,18 +118,4 @@ pub(crate) async fn await_restart(
     if let Ok(pods) = restarted.await {
         ctx.suspect(format!("restarted, though no fault was injected there: {}", pods.join(", ")));
     }
-}
-
-/// Checks that publishes of a client got an error in time and never an acknowledgement while there was no quorum for it.
-pub(super) fn check_refusals(
-    ctx: &ScenarioContext,
-    jetstream: JetStream<'_>,
-    histories: &Histories,
-    client: &str,
-    situation: Situation,
-    without: TimeWindow,
-) {
-    let check = ctx.check("refusals", jetstream.promise()).when(situation);
-    let limit = jetstream.objective.refuse_within.0;
-    workload::checks::refusals(ctx, histories, client, check, (without, limit));
 }

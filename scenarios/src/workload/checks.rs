@@ -219,16 +219,10 @@ pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excus
     histories.check(ctx, CheckInput::Consumer(input));
 }
 
-/// Checks that publishes of a client fail, and in time, while there was no quorum.
-pub fn refusals(
-    ctx: &ScenarioContext,
-    histories: &Histories,
-    client: &str,
-    check: Check,
-    (window, limit): (TimeWindow, Duration),
-) {
-    let (client, stream, limit_us) = (client.to_owned(), histories.stream.clone(), micros(limit));
-    histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window, limit_us }));
+/// Checks that no publish of a client was acknowledged while there was no quorum for it.
+pub fn refusals(ctx: &ScenarioContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
+    let (client, stream) = (client.to_owned(), histories.stream.clone());
+    histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
 }
 
 /// A time in which a client had to be served.

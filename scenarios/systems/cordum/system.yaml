@@ -1434,7 +1434,6 @@ objectives:
       resume: {elections: 2, plus: 4s, atMost: 30s}
       restore: {elections: 3, plus: 4s, atMost: 40s}
       wholeWithin: 90s
-      refuseWithin: 5s
       # A leader confirms an acknowledgement before the other replicas have it: those of its last moment may be undone.
       forgottenAcksWithin: 1s
       unavailableAtMost:

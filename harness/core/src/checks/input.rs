@@ -174,14 +174,13 @@ pub struct Latency {
     pub limit_us: u64,
 }
 
-/// What became of publishes where there was no quorum: an error, in time, and never an acknowledgement?
+/// Was no publish acknowledged where there was no quorum?
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Refusals {
     pub check: Check,
     pub client: String,
     pub stream: String,
     pub window: TimeWindow,
-    pub limit_us: u64,
 }
 
 /// Did no request of this group succeed in a time without a quorum?

@@ -270,49 +270,26 @@ impl Latency {
 }
 
 impl Refusals {
-    pub(super) fn check(&self, history: Option<&History>) -> [CheckResult; 2] {
-        let [nothing, in_time] =
-            [names::NOTHING_ACKNOWLEDGED, names::PUBLISH_REFUSED_IN_TIME].map(|name| self.check.named(name));
-        let Some(history) = history else {
-            return [nothing, in_time].map(|check| check.unknown(no_history(&self.client)));
-        };
-        let took = self.refusals(history);
-        let acked = nats::acked_without_quorum(history, &self.stream, &[self.window]);
-        let (refused, slowest_us) = (took.len() as u64, took.iter().copied().max().unwrap_or(0));
-        let finding =
-            || Finding::Refusals { refused, acknowledged: acked.len() as u64, slowest_us, limit_us: self.limit_us };
-        let too_few = || {
-            let operations = Counted::RefusedPublishes;
-            Finding::insufficient(Shortfall::TooFew { operations, seen: refused, needed: REFUSALS_NEEDED })
-        };
-        let nothing = match acked.is_empty() {
-            false => nothing.broken(finding()),
-            true if refused < REFUSALS_NEEDED => nothing.unknown(too_few()),
-            true => nothing.held(finding()),
-        };
-        let in_time = match refused < REFUSALS_NEEDED {
-            true => in_time.unknown(too_few()),
-            false if slowest_us > self.limit_us => in_time.broken(finding()),
-            false => in_time.held(finding()),
-        };
-        let slowest = Metric::seconds(names::SLOWEST_REFUSAL, slowest_us as f64 / 1e6);
-        [at_first(nothing, history, &self.client, &acked), in_time.with(slowest.limit(self.limit_us as f64 / 1e6))]
-    }
-
-    /// How long each publish took, in microseconds, that was tried without a quorum and not acknowledged.
-    fn refusals(&self, history: &History) -> Vec<u64> {
-        let tried = |attempt: &&Attempt| {
-            let began = attempt.invoked.wall_us;
-            matches!(&attempt.op, Operation::NatsPublish { stream: of, .. } if *of == self.stream)
+    pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
+        let check = self.check.named(names::NOTHING_ACKNOWLEDGED);
+        let Some(history) = history else { return check.unknown(no_history(&self.client)) };
+        let is_refused = |attempt: &&Attempt| {
+            matches!(&attempt.op, Operation::NatsPublish { stream, .. } if *stream == self.stream)
                 && !attempt.is_ok()
-                && self.window.from_us <= began
-                && began <= self.window.to_us
+                && (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us)
         };
-        let took = |attempt: &Attempt| {
-            let end = attempt.completed.map_or(u64::MAX, |at| at.mono_us);
-            end.saturating_sub(attempt.invoked.mono_us)
-        };
-        history.attempts.iter().filter(tried).map(took).collect()
+        let refused = history.attempts.iter().filter(is_refused).count() as u64;
+        let acked = nats::acked_without_quorum(history, &self.stream, &[self.window]);
+        let finding = Finding::Refusals { refused, acknowledged: acked.len() as u64 };
+        if !acked.is_empty() {
+            return at_first(check.broken(finding), history, &self.client, &acked);
+        }
+        if refused < REFUSALS_NEEDED {
+            let operations = Counted::RefusedPublishes;
+            let shortfall = Shortfall::TooFew { operations, seen: refused, needed: REFUSALS_NEEDED };
+            return check.unknown(Finding::insufficient(shortfall));
+        }
+        check.held(finding)
     }
 }
 

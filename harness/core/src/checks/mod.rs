@@ -47,7 +47,7 @@ impl CheckInput {
             Self::Cuts(input) => Checked::one(input.check(histories(&input.client))),
             Self::Failures(input) => Checked::one(input.check(histories(&input.client))),
             Self::Latency(input) => Checked::one(input.check(histories(&input.client))),
-            Self::Refusals(input) => Checked::all(input.check(histories(&input.client))),
+            Self::Refusals(input) => Checked::one(input.check(histories(&input.client))),
             Self::NeedsQuorum(input) => Checked::one(input.check(histories(&input.client))),
             Self::Revisions(input) => Checked::one(input.check(histories(&input.client))),
             Self::Transactions(input) => Checked::all(input.check(histories(&input.client))),

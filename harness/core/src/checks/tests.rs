@@ -222,17 +222,14 @@ fn refusals() -> CheckInput {
         client: "nats".into(),
         stream: "S".into(),
         window: TimeWindow { from_us: 100, to_us: 200 },
-        limit_us: 1_000,
     })
 }
 
 #[test]
-fn without_a_quorum_publishes_end_in_errors_and_in_time() {
-    for (outcome, count, expected) in [
-        (Came::Failed, 6, [Outcome::Held, Outcome::Held]),
-        (Came::Failed, 2, [Outcome::Unknown, Outcome::Unknown]),
-        (Came::Ok, 6, [Outcome::Broken, Outcome::Unknown]),
-    ] {
+fn without_a_quorum_no_publish_is_acknowledged() {
+    for (outcome, count, expected) in
+        [(Came::Failed, 6, [Outcome::Held]), (Came::Failed, 2, [Outcome::Unknown]), (Came::Ok, 6, [Outcome::Broken])]
+    {
         let attempts = (0..count).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome)).collect();
         let history = history(attempts, vec![], stream());
         assert_eq!(outcomes(&refusals().check(|_| Some(&history))), expected, "{outcome:?} {count}");

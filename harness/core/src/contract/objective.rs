@@ -259,8 +259,6 @@ pub struct Consensus {
     pub restore: ElectionBudget,
     /// Every replica is current again this long after the lost members were allowed to come back.
     pub whole_within: HumanDuration,
-    /// What cannot be acknowledged ends in an error for the client within this time.
-    pub refuse_within: HumanDuration,
     /// How long before a member was lost it may have confirmed acknowledgements of a consumer that are forgotten with it.
     pub forgotten_acks_within: HumanDuration,
     /// Longest time in which others that rely on the store get nothing done while one member is lost.

@@ -352,7 +352,6 @@ impl Proposed {
             .with("resume", json!({"elections": 2, "plus": "4s", "atMost": "30s"}))
             .with("restore", json!({"elections": 3, "plus": "4s", "atMost": "40s"}))
             .with("wholeWithin", "90s")
-            .with("refuseWithin", "5s")
             .with("forgottenAcksWithin", "1s")
             .with("promise", id.clone())
             .with("unconfirmed", true);

@@ -111,7 +111,6 @@ pub(super) fn expected(check: &Check) -> String {
         names::REQUESTS_NOT_CUT => format!("pods of {of} answer the requests that they have taken before they end"),
         names::PRIMARY_REJOINS => "the old primary rejoins as a replica in sync".to_owned(),
         names::PROCEDURE_WORKS => format!("the procedure `{of}` does what it says"),
-        names::PUBLISH_REFUSED_IN_TIME => during("a publish fails in time"),
         names::QUORUM_KEPT => format!("every eviction leaves a quorum of {of} ready"),
         names::RATE_LIMITED => format!("the Ingress {of} refuses requests above its limit, and none below"),
         names::REACHABILITY => format!("{of} reaches what it may and nothing else"),
@@ -249,9 +248,6 @@ const LEFT_TOO_EARLY: &str = "\nhint: requests failed only for moments, as they 
 pub fn detail(result: &CheckResult) -> String {
     match (result.check.id.name(), &result.finding) {
         (names::EVICTION_REFUSED, Finding::Evictions { refusal: Some(refusal), .. }) => refusal.clone(),
-        (names::NOTHING_ACKNOWLEDGED, Finding::Refusals { refused, acknowledged, .. }) => {
-            format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused))
-        }
         (names::STEADY_STATE, Finding::AsExpected) => "everything is ready".to_owned(),
         (_, Finding::FailedRequests { in_short_bursts: true, .. })
             if result.check.situation.as_ref().is_some_and(Situation::is_planned) =>
@@ -305,9 +301,8 @@ pub fn finding(finding: &Finding) -> String {
             let (took, requests) = (milliseconds(*p99_us), count(*requests));
             format!("99 % of {requests} requests took up to {took}, {} allowed", milliseconds(*limit_us))
         }
-        Finding::Refusals { refused, slowest_us, limit_us, .. } => {
-            let slowest = seconds(*slowest_us);
-            format!("{} refusals, the slowest after {slowest}{}", count(*refused), allowed(Some(*limit_us)))
+        Finding::Refusals { refused, acknowledged } => {
+            format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused))
         }
         Finding::MustFail { succeeded, of } => {
             format!("{} of {} requests succeeded", count(*succeeded), count(*of))

@@ -78,10 +78,6 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             let (number, were) = (count(*acknowledged), was(*acknowledged));
             format!("{number} {publishes} {were} acknowledged{}; none may be", when(check))
         }
-        (_, Finding::Refusals { slowest_us, limit_us, .. }) => {
-            let (slowest, allowed) = (seconds(*slowest_us), seconds(*limit_us));
-            format!("it took {slowest} to refuse a publish{}; {allowed} are allowed", when(check))
-        }
         (name, Finding::MustFail { succeeded, of: all }) => {
             let requests = if name == names::READS_NEED_QUORUM { "linearizable reads" } else { "writes" };
             let (succeeded, all) = (count(*succeeded), count(*all));
