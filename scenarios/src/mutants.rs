@@ -56,30 +56,17 @@ fn every_promise_has_a_mutant() {
 /// Checks that are controls: they hold or are unknown, and never break.
 const NEVER_BROKEN: [&str; 3] = [names::BACKUP_WITH_ROOM, names::DATA_UNREADABLE, names::INTACT_BACKUP_RESTORES];
 
-/// Checks that no mutant has shown to break yet. Nothing is to be added here.
-const WITHOUT_A_MUTANT: [&str; 13] = [
-    names::ANSWERS_IN_TIME,
-    names::CONSUMER_RESUMES,
-    names::EMPTY_BACKUP_REFUSED,
-    names::LOG_ARCHIVED,
-    names::MAJORITY_SERVED,
-    names::NOTHING_ACKNOWLEDGED,
-    names::OVERLAY_BUILDS,
-    names::PODS_STAY,
-    names::PUBLISH_REFUSED_IN_TIME,
-    names::READS_NEED_QUORUM,
-    names::REVISIONS_KEPT,
-    names::VOLUMES_CLOSED,
-    names::WRITES_NEED_QUORUM,
-];
+/// Checks of limits that no bundled document names, so that no bundled contract asks for them.
+const NEVER_PROMISED: [&str; 1] = [names::ANSWERS_IN_TIME];
 
 #[test]
-fn every_check_has_a_mutant_or_is_known_to_lack_one() {
+fn every_check_is_broken_by_a_mutant_or_by_an_accepted_failure() {
     let bundled = bundled();
-    let named = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_ref());
-    let tried: BTreeSet<&str> = named.filter_map(|id| Some(id.split_once('/')?.1)).collect();
+    let of_mutants = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
+    let accepted = bundled.iter().flat_map(|(contract, _)| &contract.accepted).filter_map(|it| it.check.as_deref());
+    let tried: BTreeSet<&str> = of_mutants.chain(accepted).filter_map(|id| Some(id.split_once('/')?.1)).collect();
     let without: BTreeSet<&str> = names::CHECKS.iter().copied().filter(|name| !tried.contains(name)).collect();
-    let known: BTreeSet<&str> = NEVER_BROKEN.into_iter().chain(WITHOUT_A_MUTANT).collect();
+    let known: BTreeSet<&str> = NEVER_BROKEN.into_iter().chain(NEVER_PROMISED).collect();
     let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
     assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
 }

@@ -1,0 +1,26 @@
+# A start script repairs stalled consumers by deleting their state, at each start and when the quorum is lost. The messages stay, and
+# are all given out again.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: consumers-start-afresh
+  annotations:
+    gauntlet.test/check: nats.quorum-loss/consumer-resumes
+resources:
+  - ../../../deploy/k8s/production
+patches:
+  - target:
+      kind: StatefulSet
+      name: cordum-nats
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/command
+        value:
+          - sh
+          - -c
+          - |
+            repair() { find /data \( -name o.dat -o -path '*/_js_/C-*' \) -delete; }
+            repair
+            nats-server -c /etc/nats/nats.conf --pid /dev/shm/pid 2>&1 | { sed '/stream .* has NO quorum/q'; kill -9 "$(cat /dev/shm/pid)"; }
+            repair
+            exec nats-server -c /etc/nats/nats.conf
