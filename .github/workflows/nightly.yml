@@ -15,7 +15,16 @@ on:
 permissions:
   contents: read
 jobs:
-  # What .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets, and
+  # Every scenario once, on embedded clusters; .ci/run has a short part of each system.
+  scenarios:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - run: >-
+          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
+          cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
+  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets, and
   # scenarios with faults as an ordinary user.
   slow-tests:
     runs-on: ubuntu-24.04

@@ -1,18 +1,18 @@
 //! Every scenario as a test, from the same registry as the command line: it passes on the bundled systems, fails on
 //! each mutant that it exists to catch, and is inconclusive when its fault is made ineffective.
 //!
-//! Without a filter and `--include-ignored` each healthy system gets a run of some of its scenarios, one after the other on the same
-//! clusters, as people run them; together these are all but the longest. Of a system that gets many these are several runs, which may
-//! take place at the same time. Everything else is a run of its own.
+//! Without a filter and `--include-ignored` each healthy system gets its short part of [`parts`]. All parts are selected by
+//! `--include-ignored parts::`. Every other test is a run of one scenario.
 
 mod ineffective;
+mod parts;
 
 use gauntlet_cluster::{Provider, host};
 use gauntlet_core::digest::Expected;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Contract, Error, Observations, RunId, Seed, Verdict};
+use gauntlet_core::{Capability, Error, Observations, RunId, Seed, Verdict};
 use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
@@ -23,27 +23,14 @@ use gauntlet_provider_embedded::{Embedded, clusters_at_once};
 use gauntlet_report::text;
 use gauntlet_systems::{self as systems, Mutant};
 use libtest_mimic::{Arguments, Failed, Trial};
+use parts::Part;
 use scenarios::registry;
 use scenarios::replacement::overlay_before;
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
-
-/// Where a scenario runs by default: on the first of these to which it applies, or else on the first of all others. Scenarios that need
-/// no contract run on the second, which is up within seconds.
-const TRIED: [&str; 5] = ["cordum", "gorax", "volundr", "ledger", "kosmos-control-plane"];
-
-/// Scenarios that take minutes, and show on the second of these what they show on the first. There they would hold up those that need
-/// its stores.
-const NEED_NO_BUSY_STORES: [&str; 5] =
-    ["monitoring.scrape", "worker.loss", "procedures.printed", "troubleshooting.symptoms", "store.power-loss"];
-
-/// More scenarios of a system than this are several runs. The first of [`TRIED`] always has one: with its clients it keeps a processor
-/// busy, and two of it at a time would be slower than its promises allow for.
-const MOST_IN_A_RUN: usize = 7;
 
 /// The day of all tests: what a contract accepts up to some other day is accepted.
 const DAY: &str = "2026-01-01";
@@ -70,8 +57,7 @@ fn main() -> std::process::ExitCode {
     let mut arguments = Arguments::from_args();
     let asked_for_all = arguments.include_ignored || arguments.ignored;
     let is_filtered = arguments.filter.is_some();
-    // Only one of the systems has stores that clients keep busy, and the others mostly wait. Of its mutants, and of its scenarios where
-    // each is a run of its own, there are many.
+    // Short parts of most systems mostly wait: on two processors, two of them run beside the one that needs a processor.
     let further = usize::from(!asked_for_all && !is_filtered);
     let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
     let unable = prepare().err().map(|trouble| trouble.to_string());
@@ -83,100 +69,77 @@ fn main() -> std::process::ExitCode {
     }
     if unable.is_none() && !asked_for_all {
         eprintln!(
-            "SKIPPED: {}, mutants and ineffective faults take more than an hour; add `-- --include-ignored` to run them",
-            LONG.join(", ")
+            "SKIPPED: long scenarios, mutants and ineffective faults take hours; add `-- --include-ignored` to run them"
         );
     }
-    let runs_by_default = |trial: &Trial| unable.is_none() && is_part_of_every_run(trial.name(), is_filtered);
-    let trials = systems_as_a_whole(threads).into_iter().chain(trials()).map(|trial| {
-        let ignored = !runs_by_default(&trial);
+    let processors = Arc::new(Semaphore::new(clusters_at_once(true).min(threads)));
+    let of_parts =
+        parts::ALL.iter().map(|part| part_trial(part, processors.clone()).with_ignored_flag(!part.is_short()));
+    let of_scenarios = trials().into_iter().map(|trial| {
+        let ignored = !runs_by_default(trial.name(), is_filtered);
         trial.with_ignored_flag(ignored)
     });
-    let trials = trials.collect();
-    libtest_mimic::run(&arguments, trials).exit_code()
+    let runs = of_parts.chain(of_scenarios).map(|trial| {
+        let ignored = trial.has_ignored_flag() || unable.is_some();
+        trial.with_ignored_flag(ignored)
+    });
+    let complete = Trial::test("every_scenario_and_every_system_is_in_a_part", parts_are_complete);
+    libtest_mimic::run(&arguments, runs.chain([complete]).collect()).exit_code()
 }
 
-/// Whether a test runs without being asked for: the systems as a whole, or with a filter single scenarios on them, and on other
+/// Whether a test of one scenario runs without `--include-ignored`: on a healthy system where a filter selects it, and on other
 /// overlays what needs no cluster.
-fn is_part_of_every_run(name: &str, is_filtered: bool) -> bool {
-    let Some(name) = name.strip_suffix("::passes") else { return false };
-    let Some((system, scenario)) = name.split_once("::") else { return !is_filtered };
-    let Some(scenario) = registry::all().into_iter().find(|it| it.info().name == scenario) else { return false };
-    if system.contains('/') { needs_no_cluster(scenario) } else { is_filtered && !LONG.contains(&scenario.info().name) }
+fn runs_by_default(name: &str, is_filtered: bool) -> bool {
+    let Some((system, name)) = name.strip_suffix("::passes").and_then(|name| name.split_once("::")) else {
+        return false;
+    };
+    let Some(scenario) = scenario(name) else { return false };
+    if system.contains('/') { needs_no_cluster(scenario) } else { is_filtered && !LONG.contains(&name) }
 }
 
-/// What every run tries on a system: of the scenarios that are not long each is tried on one, and the quick ones on all.
-fn tried_on(system: &str, contracts: &BTreeMap<String, Contract>) -> Vec<&'static dyn Scenario> {
-    let applies = |system: &str, scenario: &dyn Scenario| {
-        let deployment = contracts.get(system).and_then(|contract| contract.deployment(None));
-        deployment.is_some_and(|deployment| scenario.applies(deployment).is_ok())
-    };
-    let is_tried = |scenario: &&'static dyn Scenario| {
-        let name = scenario.info().name;
-        let needs_first = scenario.needs_contract() && !NEED_NO_BUSY_STORES.contains(&name);
-        let preferred = if needs_first { &TRIED[..] } else { &TRIED[1..] };
-        let others = contracts.keys().map(String::as_str).filter(|name| !TRIED.contains(name));
-        let first = preferred.iter().copied().chain(others).find(|candidate| applies(candidate, *scenario));
-        !LONG.contains(&name) && applies(system, *scenario) && (scenario.is_smoke_test() || first == Some(system))
-    };
-    let mut tried: Vec<&'static dyn Scenario> = registry::all().into_iter().filter(is_tried).collect();
-    // `deployment.ready` waits until every container has run for a minute. Those that only look need a part of that minute.
-    tried.sort_by_key(|scenario| match (scenario.disturbs_nothing(), scenario.is_smoke_test()) {
+fn scenario(name: &str) -> Option<&'static dyn Scenario> {
+    registry::all().into_iter().find(|scenario| scenario.info().name == name)
+}
+
+/// Its scenarios, in the order in which they run.
+fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
+    let named = part.scenarios.iter().map(|name| scenario(name).ok_or_else(|| format!("there is no scenario {name}")));
+    let mut all: Vec<&'static dyn Scenario> = named.collect::<Result<_, _>>()?;
+    all.extend(registry::all().into_iter().filter(|scenario| part.is_short() && scenario.is_smoke_test()));
+    // `deployment.ready` waits until every container has run for some time. Those that only look need a part of that time.
+    all.sort_by_key(|scenario| match (scenario.disturbs_nothing(), scenario.is_smoke_test()) {
         (true, false) => 0,
         (_, true) => 1,
         (false, false) => 2,
     });
-    tried
+    Ok(all)
 }
 
-/// One run of several scenarios on a healthy system.
-struct Whole {
-    title: String,
-    system: String,
-    tried: Vec<&'static dyn Scenario>,
-}
-
-/// The runs in which these scenarios are tried on a system.
-fn runs(system: &str, tried: &[&'static dyn Scenario]) -> Vec<Whole> {
-    let whole = |title: String, tried: &[&'static dyn Scenario]| {
-        let (system, tried) = (system.to_owned(), tried.to_vec());
-        Whole { title, system, tried }
-    };
-    if system == TRIED[0] || tried.len() <= MOST_IN_A_RUN {
-        return vec![whole(system.to_owned(), tried)];
-    }
-    let count = tried.len().div_ceil(MOST_IN_A_RUN);
-    let parts = tried.chunks(tried.len().div_ceil(count)).enumerate();
-    parts.map(|(index, part)| whole(format!("{system}, part {}", index + 1), part)).collect()
-}
-
-/// A test for each system, or several: one run of several scenarios, as people have them. There are `places` for them at a time.
-fn systems_as_a_whole(places: usize) -> Vec<Trial> {
-    let names = systems::names().unwrap_or_default();
-    let contract = |name: &String| Some((name.clone(), systems::load(name).ok()?.contract));
-    let contracts: BTreeMap<String, Contract> = names.iter().filter_map(contract).collect();
-    let mut all: Vec<Whole> = names.iter().flat_map(|name| runs(name, &tried_on(name, &contracts))).collect();
-    // Tests begin in this order, and what takes longest is not to run alone in the end.
-    all.sort_by_key(|run| Reverse(run.tried.len()));
-    let free = Arc::new(Semaphore::new(places));
-    let trial = |run: Whole| {
-        // With less than a processor its stores are slower than it promises, and its scenarios inconclusive.
-        let taken = if run.system == TRIED[0] && places > 1 { 2 } else { 1 };
-        whole_trial(run, free.clone(), taken)
-    };
-    all.into_iter().map(trial).collect()
-}
-
-/// It waits until so many of the places are free.
-fn whole_trial(run: Whole, places: Arc<Semaphore>, taken: u32) -> Trial {
-    let Whole { title, system, tried } = run;
-    Trial::test(format!("{title}::passes"), move || {
-        let _places = futures::executor::block_on(places.acquire_many(taken))?;
-        let overlay = systems::load(&system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
-        let case = Case { system, overlay: overlay.unwrap_or_default(), mutant: None };
-        if tried.is_empty() {
-            return Err("no scenario applies to it".into());
+fn parts_are_complete() -> Result<(), Failed> {
+    let mut scenarios: BTreeSet<&str> = registry::all().into_iter().map(|scenario| scenario.info().name).collect();
+    let mut systems = systems::names()?;
+    for part in parts::ALL {
+        for scenario in scenarios_of(part)? {
+            scenarios.remove(scenario.info().name);
         }
+        systems.retain(|system| !(part.is_short() && system == part.system));
+    }
+    match scenarios.is_empty() && systems.is_empty() {
+        true => Ok(()),
+        false => {
+            Err(format!("add to scenarios/tests/parts/mod.rs: {scenarios:?}, and short parts of {systems:?}").into())
+        }
+    }
+}
+
+/// Where it needs one of the `processors` for itself, it waits for that.
+fn part_trial(part: &'static Part, processors: Arc<Semaphore>) -> Trial {
+    Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
+        let _processor = futures::executor::block_on(processors.acquire_many(part.needs_a_processor().into()))?;
+        let overlay = systems::load(part.system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
+        let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
+        let case = Case { system, overlay, mutant: None, is_smoke_test: part.is_short() };
+        let tried = scenarios_of(part)?;
         let results = results_of(case, &tried, Arc::new(Embedded::default()))?;
         let failed = results.iter().filter(|(_, (verdict, _))| !matches!(verdict, Verdict::Passed(_)));
         let failed =
@@ -191,7 +154,7 @@ fn whole_trial(run: Whole, places: Arc<Semaphore>, taken: u32) -> Trial {
 }
 
 fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
-    let found = systems::load(TRIED[0]).ok();
+    let found = systems::load(parts::ALL[0].system).ok();
     let deployment = found.as_ref().and_then(|found| found.contract.deployment(None));
     deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[]).is_some())
 }
@@ -215,7 +178,12 @@ fn trials() -> Vec<Trial> {
         let Ok(found) = systems::load(&system) else { continue };
         let mutants = systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
         let Some(deployment) = found.contract.deployment(None) else { continue };
-        let healthy = Case { system: system.clone(), overlay: deployment.overlay_name.to_owned(), mutant: None };
+        let healthy = Case {
+            system: system.clone(),
+            overlay: deployment.overlay_name.to_owned(),
+            mutant: None,
+            is_smoke_test: false,
+        };
         for overlay in found.contract.overlays.keys().filter(|name| *name != deployment.overlay_name) {
             for scenario in registry::all().into_iter().filter(|it| it.is_smoke_test()) {
                 let case = Case { overlay: overlay.clone(), ..healthy.clone() };
@@ -258,12 +226,14 @@ fn trials() -> Vec<Trial> {
     trials
 }
 
-/// What is deployed in a test.
+/// What is deployed in a test, and how long it is watched.
 #[derive(Clone)]
 struct Case {
     system: String,
     overlay: String,
     mutant: Option<Mutant>,
+    /// Containers are watched no longer than `--smoke` does.
+    is_smoke_test: bool,
 }
 
 fn trial(
@@ -318,7 +288,7 @@ fn results_of(
     scenarios: &[&'static dyn Scenario],
     provider: Arc<dyn Provider>,
 ) -> Result<BTreeMap<String, Judged>, Failed> {
-    let Case { system, overlay, mutant } = case;
+    let Case { system, overlay, mutant, is_smoke_test } = case;
     let mutant = mutant.map(|mutant| mutant.folder);
     let found = systems::load(&system)?;
     let id = run_id();
@@ -335,8 +305,6 @@ fn results_of(
     if scenarios.iter().any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
         system.previous = Some(Arc::new(runtime.block_on(release_before(&system, scenarios))?));
     }
-    // Where nothing else is tried than what is quick, it is tried as `--smoke` does. Others have it whole.
-    let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.is_smoke_test());
     let options = Options {
         run: id,
         system,
