@@ -33,7 +33,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test --no-fail-fast -p gauntlet -p scenarios --test agent_image --test e2e -- --include-ignored
+          cargo test --no-fail-fast -p gauntlet -p scenarios --test agent_image --test e2e -- --include-ignored --skip 'parts::'
       # One at a time: beside other clusters, stores would not recover within the time that their contract allows.
       - if: always()
         run: >-

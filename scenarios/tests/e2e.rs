@@ -138,7 +138,7 @@ fn part_trial(part: &'static Part, processors: Arc<Semaphore>) -> Trial {
         let _processor = futures::executor::block_on(processors.acquire_many(part.needs_a_processor().into()))?;
         let overlay = systems::load(part.system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
         let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
-        let case = Case { system, overlay, mutant: None, is_smoke_test: part.is_short() };
+        let case = Case { system, overlay, mutant: None };
         let tried = scenarios_of(part)?;
         let results = results_of(case, &tried, Arc::new(Embedded::default()))?;
         let failed = results.iter().filter(|(_, (verdict, _))| !matches!(verdict, Verdict::Passed(_)));
@@ -178,12 +178,7 @@ fn trials() -> Vec<Trial> {
         let Ok(found) = systems::load(&system) else { continue };
         let mutants = systems::mutants(&found.folder).unwrap_or_else(|error| panic!("{error}"));
         let Some(deployment) = found.contract.deployment(None) else { continue };
-        let healthy = Case {
-            system: system.clone(),
-            overlay: deployment.overlay_name.to_owned(),
-            mutant: None,
-            is_smoke_test: false,
-        };
+        let healthy = Case { system: system.clone(), overlay: deployment.overlay_name.to_owned(), mutant: None };
         for overlay in found.contract.overlays.keys().filter(|name| *name != deployment.overlay_name) {
             for scenario in registry::all().into_iter().filter(|it| it.is_smoke_test()) {
                 let case = Case { overlay: overlay.clone(), ..healthy.clone() };
@@ -226,14 +221,12 @@ fn trials() -> Vec<Trial> {
     trials
 }
 
-/// What is deployed in a test, and how long it is watched.
+/// What is deployed in a test.
 #[derive(Clone)]
 struct Case {
     system: String,
     overlay: String,
     mutant: Option<Mutant>,
-    /// Containers are watched no longer than `--smoke` does.
-    is_smoke_test: bool,
 }
 
 fn trial(
@@ -288,7 +281,7 @@ fn results_of(
     scenarios: &[&'static dyn Scenario],
     provider: Arc<dyn Provider>,
 ) -> Result<BTreeMap<String, Judged>, Failed> {
-    let Case { system, overlay, mutant, is_smoke_test } = case;
+    let Case { system, overlay, mutant } = case;
     let mutant = mutant.map(|mutant| mutant.folder);
     let found = systems::load(&system)?;
     let id = run_id();
@@ -305,6 +298,8 @@ fn results_of(
     if scenarios.iter().any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
         system.previous = Some(Arc::new(runtime.block_on(release_before(&system, scenarios))?));
     }
+    // Where nothing else is tried than what is quick, it is tried as `--smoke` does. Others have it whole.
+    let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.is_smoke_test());
     let options = Options {
         run: id,
         system,

@@ -83,7 +83,7 @@ pub fn observed(observed: &Observed) -> String {
         Observed::FileRestored { file, size } => format!("{file} has its {} bytes again", count(*size)),
         Observed::StoreEmpty => "nothing of what was there can be read".to_owned(),
         Observed::StoreTakesData => "the store takes writes".to_owned(),
-        Observed::NothingToHeal => "there is nothing to heal".to_owned(),
+        Observed::NothingToHeal => "the new pods stay, so there is nothing to heal".to_owned(),
         Observed::NoClients => "the deployment has nothing that clients could use: only pods are watched".to_owned(),
         Observed::AutoscalersActive { autoscalers } => format!("metrics are available to {}", list(autoscalers)),
         Observed::BackupTaken { size } => {
