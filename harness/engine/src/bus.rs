@@ -103,13 +103,9 @@ fn consume(
 
 /// The record without what must not be told. One that cannot be read back is replaced by a note that says so.
 fn redacted(record: Record, redactor: &Redactor) -> Record {
-    let (at_ms, same) = (record.at_ms, |mut value: serde_json::Value| {
-        redactor.strings(&mut value);
-        serde_json::from_value(value)
-    });
-    serde_json::to_value(&record).and_then(same).unwrap_or_else(|error| {
+    redactor.record(&record).unwrap_or_else(|error| {
         let text = format!("an event is left out, since it could not be redacted: {error}");
-        Record::new(at_ms, Event::Note { scenario: None, text })
+        Record::new(record.at_ms, Event::Note { scenario: None, text })
     })
 }
 
@@ -197,6 +193,21 @@ mod tests {
         assert_eq!(*seen.lock().unwrap(), [note("got REDACTED, and redis://:REDACTED@redis")]);
         let text = std::fs::read_to_string(&path).unwrap();
         assert!(!text.contains("pl4nted") && !text.contains("hunter2"), "{text}");
+    }
+
+    #[test]
+    fn an_event_stays_where_a_secret_is_a_word_of_the_schema() {
+        use gauntlet_core::verdict::FaultId;
+        use gauntlet_core::{Observed, Proof};
+        let redactor = Redactor::default();
+        redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "migration", "b": "planted"}})]);
+        let proven = |pod: &str| {
+            let proof = Proof::Shown(Observed::MigrationKilled { pod: pod.to_owned() });
+            Record::new(1, Event::FaultProven { scenario: "s".to_owned(), fault: FaultId::new("f", 1), proof })
+        };
+        for secret in ["migration", "planted"] {
+            assert_eq!(redacted(proven(secret), &redactor), proven("REDACTED"));
+        }
     }
 
     #[test]

@@ -31,10 +31,12 @@ mod tokens;
 mod url;
 mod view;
 
+use crate::event::Record;
 use known::Known;
 use learned::Learned;
 use serde_json::Value;
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -119,9 +121,32 @@ impl Redactor {
         object::redacted(object, &|text| self.text(text))
     }
 
-    /// Redacts every text in a value, whatever it is.
-    pub fn strings(&self, value: &mut Value) {
-        object::each_string(value, &|text| self.text(text));
+    /// Redacts every text in an event. Words of the schema stay, also where a secret such as `backup` is a part of them: they are public,
+    /// and without them the event could not be read.
+    ///
+    /// # Errors
+    /// It cannot be read once it is redacted.
+    pub fn record(&self, record: &Record) -> Result<Record, serde_json::Error> {
+        let original = serde_json::to_value(record)?;
+        let is_word = |text: &str| text.bytes().all(|letter| letter.is_ascii_lowercase() || b"-_".contains(&letter));
+        let changed_words = RefCell::new(BTreeSet::new());
+        let sparing = |spared: &BTreeSet<String>| {
+            let mut value = original.clone();
+            object::each_string(&mut value, &|text| {
+                let redacted = if spared.contains(text) { text.to_owned() } else { self.text(text) };
+                if redacted != text && is_word(text) {
+                    changed_words.borrow_mut().insert(text.to_owned());
+                }
+                redacted
+            });
+            serde_json::from_value::<Record>(value)
+        };
+        sparing(&BTreeSet::new()).or_else(|_| {
+            let words: BTreeSet<String> = changed_words.take();
+            let is_of_schema =
+                |word: &&String| sparing(&words.iter().filter(|other| other != word).cloned().collect()).is_err();
+            sparing(&words.iter().filter(is_of_schema).cloned().collect())
+        })
     }
 }
 
