@@ -1,6 +1,6 @@
 //! Which scenarios run together on which healthy system: one after the other on the same clusters, as people run them.
 //!
-//! Every system has a short part, which `cargo test` runs: all of them together take about four minutes on two processors. The other
+//! Every system has a short part, which `cargo test` runs: all of them together take about five minutes on two processors. The other
 //! parts run every night, so that each scenario is in a part. Parts begin in the order of this table, the longest first.
 
 /// One run of several scenarios on the default overlay of a system.
