@@ -2,6 +2,10 @@
 # rollout takes longer than anybody waits.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
+metadata:
+  name: replicas-count-after-ten-minutes
+  annotations:
+    gauntlet.test/check: release.restart/steady-state
 resources:
   - ../../../deploy/production
 patches:
