@@ -1,10 +1,10 @@
-//! Powers that a provider of clusters may have. A scenario names the ones it needs and is skipped where one is missing.
+//! Capabilities that a cluster provider may have. A scenario names the ones it needs and is skipped if one is missing.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// One power over a cluster beyond what its Kubernetes API gives to everybody.
+/// Something that a cluster can do beyond ordinary use of the Kubernetes API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Capability {
@@ -12,29 +12,29 @@ pub enum Capability {
     HoldContainer,
     /// Freeze or stop a node, or take it off its network, and bring it back.
     StopNode,
-    /// Lose with a node that is stopped what its disks did not have yet, as machines do without power.
+    /// Lose unsynced writes when a node is stopped, as in a power cut.
     LoseUnsynced,
-    /// Stop the API server with all that works through it, and start it again.
+    /// Stop the API server, which blocks all its clients, and restart it.
     StopApi,
-    /// Delay, lose or limit what a node sends.
+    /// Delay, drop or rate-limit a node's egress traffic.
     NodeNetwork,
-    /// Cut, lose or limit the traffic between pods and nodes, and delay that between pods.
+    /// Cut, drop or rate-limit the traffic between pods and nodes, and delay traffic between pods.
     ShapeNetwork,
-    /// Enforce NetworkPolicies. Of other clusters than those that have it, only a try tells.
+    /// Enforce NetworkPolicies. On clusters without this capability, only a probe shows whether they are enforced.
     EnforcePolicies,
-    /// Cordon and drain nodes without hurting anybody but the system under test.
+    /// Cordon and drain nodes without affecting anything but the system under test.
     DrainNodes,
-    /// Add containers to pods that run, and put pods beside them that stand in for them.
+    /// Add ephemeral containers to running pods, and create stand-in pods beside them.
     EnterPods,
     /// Let pods look busy to autoscalers.
     LoadPods,
-    /// Run backups by hand, scale what holds data, delete its claims, and restore it.
+    /// Trigger backups manually, scale stores, delete their claims, and restore them.
     RestoreData,
-    /// Tell how busy the processors are that its nodes run on: they are this machine's.
+    /// Measure the CPU load of the nodes, which run on this machine.
     MeasureProcessors,
-    /// Ask the API server what somebody else may do.
+    /// Query other users' permissions with SubjectAccessReviews.
     ReviewAccess,
-    /// Make claims of its own, and look at and change the volumes that they get.
+    /// Create claims, and inspect and change their volumes.
     MakeVolumes,
 }
 

@@ -1,5 +1,5 @@
-//! One model of a result: what is checked, what it comes to, and what was seen, all of it as data with stable ids. Reports
-//! make the sentences; nothing else compares or reads them.
+//! The result model: checks, outcomes and findings, all as data with stable ids. Reports turn them into sentences,
+//! which no other code compares or parses.
 
 use crate::finding::Finding;
 use crate::history::OperationGroup;
@@ -22,7 +22,7 @@ impl CheckId {
         self.0.rsplit_once('/').map_or("", |(scenario, _)| scenario)
     }
 
-    /// The part that scenarios share which look at the same thing.
+    /// The check's name, shared by scenarios that check the same thing.
     pub fn name(&self) -> &str {
         self.0.rsplit_once('/').map_or(&self.0, |(_, name)| name)
     }
@@ -85,8 +85,8 @@ impl Subject {
         }
     }
 
-    /// The same without the name that chance or the cluster gave: pods of a workload, nodes and shards stand for each
-    /// other, and which of them a fault hits differs between equal runs.
+    /// The subject without its random or cluster-assigned name: pods of a workload, nodes and shards are
+    /// interchangeable, and which of them a fault hits differs between equal runs.
     pub fn role(&self) -> Self {
         match self {
             Self::Pod(_) => Self::Pod(String::new()),
@@ -120,7 +120,7 @@ pub enum Situation {
     DataDeleted,
     /// The volumes of a store were lost.
     VolumesLost,
-    /// What was written to had no room left.
+    /// The volume being written to was full.
     VolumeFull,
     /// All pods of all workloads were replaced by a rolling restart.
     Restarted,
@@ -130,27 +130,27 @@ pub enum Situation {
     NodesDrained,
     /// A node was without power.
     NodeLost,
-    /// A node stood still, and lost nothing.
+    /// A node was frozen, without losing state.
     NodeFrozen,
-    /// A node ran on without a network.
+    /// A node kept running without a network.
     NodeIsolated,
     /// All nodes of a zone were without power.
     ZoneLost,
     /// All nodes with members of a store were without power at once.
     PowerCut,
-    /// The API server was away.
+    /// The API server was unavailable.
     ApiAway,
     /// A release was rolled out that does not start, or is bad for another reason.
     ReleaseFailed,
-    /// What changes the schema of a database for a release was killed before its end.
+    /// A release's database migration was killed before it completed.
     MigrationInterrupted,
     /// Processes that do the work of clients were killed.
     WorkersKilled,
-    /// The deployment was rolled out over the release before.
+    /// The deployment was rolled out over the previous release.
     Upgraded,
     /// Commands of the document were run.
     ProceduresFollowed,
-    /// Pods that an autoscaler looks after were busy.
+    /// Pods that an autoscaler manages were under load.
     Loaded,
     /// Autoscalers removed pods that were not needed any more.
     ScaledDown,
@@ -158,7 +158,7 @@ pub enum Situation {
 }
 
 impl Situation {
-    /// Whether pods are asked to leave, so that no request has to fail.
+    /// Whether pods are terminated gracefully, so that no request has to fail.
     pub fn is_planned(&self) -> bool {
         matches!(
             self,
@@ -206,13 +206,13 @@ impl Check {
         Self { subject: Some(subject), ..self }
     }
 
-    /// Looked at during or after that.
+    /// Sets the situation during or after which the check was made.
     #[must_use]
     pub fn when(self, situation: Situation) -> Self {
         Self { situation: Some(situation), ..self }
     }
 
-    /// Another look at the same promise, subject and situation.
+    /// A check with another name on the same promise, subject and situation.
     #[must_use]
     pub fn named(&self, name: &str) -> Self {
         Self { id: CheckId::new(self.id.scenario(), name), ..self.clone() }
@@ -238,8 +238,8 @@ impl Check {
         CheckResult { check: self.clone(), outcome, unconfirmed_outcome: None, finding, metrics: vec![], moment: None }
     }
 
-    /// Whether `other` may be the same check of an equal run, in which chance chose other pods, or of an older one, which
-    /// did not record what its checks were about.
+    /// Whether `other` may be the same check from an equal run that randomly chose other pods, or from an older run
+    /// that did not record subjects.
     fn corresponds_to(&self, other: &Self) -> bool {
         fn fits<T: PartialEq>(one: Option<&T>, other: Option<&T>, role: impl Fn(&T) -> T) -> bool {
             one.zip(other).is_none_or(|(one, other)| role(one) == role(other))
@@ -250,29 +250,29 @@ impl Check {
     }
 }
 
-/// What a check came to.
+/// The outcome of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     Held,
     Broken,
-    /// It could not be told.
+    /// The outcome could not be determined.
     Unknown,
     /// No person has confirmed the promise, so what was seen is reported and decides nothing.
     Unconfirmed,
     /// Broken, which is known and [accepted](crate::contract::accepted), so that it decides nothing.
     Accepted,
-    /// A stand-in ran, and only the real program could tell: it is reported and decides nothing.
+    /// A stand-in ran, and only the real program could decide: it is reported and decides nothing.
     NotJudged,
 }
 
-/// One check with everything that is known of it.
+/// A check with its outcome, finding and metrics.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct CheckResult {
     #[serde(flatten)]
     pub check: Check,
     pub outcome: Outcome,
-    /// What it would have come to if the promise were confirmed.
+    /// The outcome that the check would have if the promise were confirmed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unconfirmed_outcome: Option<Outcome>,
     pub finding: Finding,
@@ -301,20 +301,20 @@ impl CheckResult {
         Self { moment: Some(moment), ..self }
     }
 
-    /// The same under a promise that no person has confirmed: neither held nor broken.
+    /// This result under an unconfirmed promise: neither held nor broken.
     #[must_use]
     pub fn unconfirmed(self) -> Self {
         Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
     }
 
-    /// The same where failures of the promise are accepted: what is broken no longer counts.
+    /// This result when failures of the promise are accepted: a broken outcome no longer counts.
     #[must_use]
     pub fn accepted(self) -> Self {
         let outcome = if self.is_broken() { Outcome::Accepted } else { self.outcome };
         Self { outcome, ..self }
     }
 
-    /// What was seen, whether or not it counts.
+    /// The observed outcome, even if the promise is unconfirmed.
     pub fn seen_outcome(&self) -> Outcome {
         self.unconfirmed_outcome.unwrap_or(self.outcome)
     }
@@ -324,13 +324,13 @@ impl CheckResult {
     }
 }
 
-/// The moment at which a promise was broken, and what clients did and saw around it, where they did.
+/// The moment at which a promise was broken, and any client operations around it.
 #[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Moment {
     /// Milliseconds since 1970.
     pub at_ms: u64,
-    /// The client that saw it, and what fails together with its operation where it concerns only that. Absent where no
-    /// client had a part in it: a pod was evicted, a container was restarted.
+    /// The client that observed it; `group` is set if only one operation group is affected. Absent if no client was
+    /// involved, as when a pod was evicted or a container restarted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -386,12 +386,12 @@ impl Unit {
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Metric {
     pub id: MetricId,
-    /// What it is about, where that is not the subject of its check.
+    /// The metric's subject, if it differs from that of its check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<Subject>,
     pub value: f64,
     pub unit: Unit,
-    /// What the promise allows, in the same unit, where it sets a limit.
+    /// The promise's limit in the same unit, if it sets one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<f64>,
 }
@@ -415,8 +415,8 @@ impl Metric {
     }
 }
 
-/// The metrics of a scenario, one for each quantity and subject: where chance or the cluster named the subject, or where the
-/// same was measured several times, the worst of them, which is the largest. Those of checks come first.
+/// The metrics of a scenario, one for each quantity and subject. For interchangeable subjects and repeated
+/// measurements, the worst (largest) value is kept. Metrics of checks come first.
 pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     let of_checks = checks.iter().flat_map(|result| {
         let subject = result.check.subject.as_ref();
@@ -434,11 +434,11 @@ pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     worst
 }
 
-/// A check in two runs; absent where a run did not look at it.
+/// A check's results in two runs; absent for a run that lacks the check.
 pub type Pair<'a> = (Option<&'a CheckResult>, Option<&'a CheckResult>);
 
-/// Puts together what two runs say of the same check, in the order of `new`, then what only `old` has. The same subject is
-/// held against the same; what remains pairs in its order where only chance gave it another name.
+/// Pairs the results of two runs by check, in the order of `new`, followed by those only in `old`. Equal subjects pair
+/// first; the remaining interchangeable subjects pair in order.
 pub fn pairs<'a>(old: &'a [CheckResult], new: &'a [CheckResult]) -> Vec<Pair<'a>> {
     let mut left: Vec<&CheckResult> = old.iter().collect();
     let mut take = |is_it: &dyn Fn(&Check) -> bool| {

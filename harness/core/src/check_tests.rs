@@ -29,7 +29,7 @@ fn a_result_is_flat_in_its_event() {
 }
 
 #[test]
-fn the_same_subject_pairs_first_and_then_what_chance_named() {
+fn equal_subjects_pair_before_interchangeable_ones() {
     let pods = |names: [&str; 3]| names.map(|name| result("c", Some(Subject::pod(name)), Outcome::Held));
     let (old, new) = (pods(["a", "b", "c"]), pods(["b", "d", "a"]));
     let pairs = pairs(&old, &new);
@@ -47,7 +47,7 @@ fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
 }
 
 #[test]
-fn what_did_not_record_its_subject_pairs_in_its_order() {
+fn results_without_a_subject_pair_in_order() {
     let old = [result("c", None, Outcome::Broken), result("c", None, Outcome::Held)];
     let new = [result("c", Some(Subject::client("x")), Outcome::Held)];
     let pairs = pairs(&old, &new);
@@ -56,7 +56,7 @@ fn what_did_not_record_its_subject_pairs_in_its_order() {
 }
 
 #[test]
-fn of_what_chance_named_the_worst_is_the_metric() {
+fn interchangeable_subjects_keep_the_worst_metric() {
     let drained = |node: &str, value: f64| {
         result("drain", Some(Subject::Node(node.into())), Outcome::Held).with(Metric::seconds("drain-time", value))
     };

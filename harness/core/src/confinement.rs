@@ -1,37 +1,37 @@
-//! How the processes of a container are confined, as the kernel tells it, and whether that is what a contract promises.
+//! Compares the confinement of a container's processes, as the kernel reports it, with what a contract promises.
 //!
-//! Manifests only ask for it: images, runtimes and the processes themselves have a part in what comes of that.
+//! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
 
 use crate::contract::workload::Security;
 use crate::finding::PropertyDifference;
 use serde::{Deserialize, Serialize};
 
-/// What the kernel says of a container to another one that shares its processes.
+/// A container's confinement, as read from another container that shares its process namespace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confinement {
-    /// The first process and those that it has started.
+    /// The container's first process and its descendants.
     pub processes: Vec<Process>,
-    /// Whether nobody can write to the root file system, whatever the rights of files are.
+    /// Whether the root file system is read-only, regardless of file permissions.
     pub has_read_only_root: bool,
     /// Where a token for the Kubernetes API is mounted.
     pub token: Option<String>,
 }
 
-/// A process, as `/proc/<id>/status` has it.
+/// A process, from `/proc/<id>/status`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Process {
-    /// Its number among the container's processes; the first has 1.
+    /// The PID in the container; the first process has 1.
     pub id: u32,
     pub name: String,
-    /// The real, the effective and the saved user, and the one whom files see.
+    /// The real, effective, saved and file system UIDs.
     pub users: Vec<u32>,
-    /// The same of its group.
+    /// The real, effective, saved and file system GIDs.
     pub groups: Vec<u32>,
-    /// Capabilities that it has or could get, as the kernel's bits.
+    /// Capabilities that the process has or could gain, as the kernel's bit mask.
     pub capabilities: u64,
-    /// Whether no program that it starts has more privileges than itself.
+    /// Whether `no_new_privs` is set: executing a program cannot grant more privileges.
     pub no_new_privileges: bool,
-    /// Whether a filter decides which system calls it may use.
+    /// Whether a seccomp filter restricts its system calls.
     pub filters_system_calls: bool,
 }
 
@@ -42,12 +42,12 @@ pub struct Comparison {
     pub differences: Vec<PropertyDifference>,
 }
 
-/// Whether the promise forbids anything that can be seen of a container.
+/// Whether the promise forbids anything that is observable in a container.
 pub fn is_restricted(promised: &Security) -> bool {
     !compare(promised, &[(String::new(), Confinement::default())]).properties.is_empty()
 }
 
-/// Compares containers, each with its name, with what is promised of them.
+/// Compares named containers with the promised security context.
 pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Comparison {
     let mut comparison = Comparison::default();
     for (name, found) in containers {
@@ -90,15 +90,17 @@ fn compare_processes(comparison: &mut Comparison, promised: &Security, container
         each("capabilities", &expected, &|process| names_of(process.capabilities & dropped));
     }
     if !promised.allow_privilege_escalation {
-        each("further privileges", "none", &|process| (!process.no_new_privileges).then(|| "can be gained".to_owned()));
+        each("privilege escalation", "not allowed", &|process| {
+            (!process.no_new_privileges).then(|| "allowed".to_owned())
+        });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
-        each("system call filter", profile, &|process| (!process.filters_system_calls).then(|| "none".to_owned()));
+        each("seccomp filter", profile, &|process| (!process.filters_system_calls).then(|| "none".to_owned()));
     }
 }
 
 impl Comparison {
-    /// A property holds where nothing was found instead of what is expected.
+    /// Records a compared property. `instead` is the value found if it differs from `expected`.
     fn expect(&mut self, property: String, expected: &str, instead: Option<String>) {
         if let Some(found) = instead {
             let (property, expected) = (property.clone(), expected.to_owned());
@@ -157,7 +159,7 @@ const CAPABILITIES: [&str; 41] = [
     "CHECKPOINT_RESTORE",
 ];
 
-/// The bit of a capability, or every bit for `ALL`. One that no kernel knows has none.
+/// The bit of a capability, every bit for `ALL`, or 0 for an unknown name.
 fn bits_of(name: &str) -> u64 {
     let name = name.trim_start_matches("CAP_");
     let place = CAPABILITIES.iter().position(|known| *known == name);
@@ -180,7 +182,7 @@ mod tests {
     const STRICT: &str = "{name: strict, runAsNonRoot: true, runAsUser: 999, runAsGroup: 998, seccomp: RuntimeDefault,
         readOnlyRoot: true, dropCapabilities: [ALL]}";
 
-    /// Promises nothing but what `more` says.
+    /// A security context that promises only the fields in `more`.
     fn lax(more: &str) -> Security {
         promised(&format!("{{name: lax, runAsNonRoot: false, allowPrivilegeEscalation: true, apiToken: true{more}}}"))
     }
@@ -206,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_confined_as_promised_has_no_differences() {
+    fn container_confined_as_promised_has_no_differences() {
         let compared = compare(&promised(STRICT), &[("db".to_owned(), confined())]);
         assert_eq!(compared.differences, []);
         assert_eq!(compared.properties.len(), 7);
@@ -222,18 +224,18 @@ mod tests {
             (|it| it.capabilities = (1 << 50) | 1, "capabilities of db: CHOWN, 50 (process 7, server), promised none"),
             (
                 |it| it.no_new_privileges = false,
-                "further privileges of db: can be gained (process 7, server), promised none",
+                "privilege escalation of db: allowed (process 7, server), promised not allowed",
             ),
             (
                 |it| it.filters_system_calls = false,
-                "system call filter of db: none (process 7, server), promised RuntimeDefault",
+                "seccomp filter of db: none (process 7, server), promised RuntimeDefault",
             ),
         ];
         for (change, expected) in cases {
             let mut found = confined();
             change(&mut found.processes[1]);
             assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
-            assert_eq!(differences(&lax(""), found), [""; 0], "what is not promised may be");
+            assert_eq!(differences(&lax(""), found), [""; 0], "unpromised properties are not checked");
         }
     }
 
@@ -255,14 +257,14 @@ mod tests {
         let dropped = lax(", dropCapabilities: [NET_RAW]");
         let expected = ["capabilities of db: NET_RAW (process 1, server), promised without NET_RAW"];
         assert_eq!(differences(&dropped, found.clone()), expected);
-        let somebody = Security { run_as_non_root: true, ..lax("") };
-        assert_eq!(differences(&somebody, found.clone()), [""; 0]);
+        let non_root = Security { run_as_non_root: true, ..lax("") };
+        assert_eq!(differences(&non_root, found.clone()), [""; 0]);
         found.processes[0].users = vec![0; 4];
-        assert_eq!(differences(&somebody, found), ["user of db: root (process 1, server), promised not root"]);
+        assert_eq!(differences(&non_root, found), ["user of db: root (process 1, server), promised not root"]);
     }
 
     #[test]
-    fn a_promise_that_forbids_nothing_restricts_nobody() {
+    fn promise_that_forbids_nothing_is_not_restricted() {
         assert!(!is_restricted(&lax("")));
         assert!(!is_restricted(&lax(", seccomp: Unconfined")));
         assert!(is_restricted(&lax(", readOnlyRoot: true")));

@@ -1,10 +1,11 @@
-//! What is said to a stand-in that changes the schema of a database for a release, and what it answers in its log.
+//! The environment variables and log output of the stand-in that runs a release's database migration.
 
-/// The variable with the release whose steps it makes: letters, digits and `-`. Those that were made before are left out.
+/// The variable that names the release to migrate to: letters, digits and `-`. Steps that were already applied are
+/// skipped.
 pub const RELEASE: &str = "MIGRATION_RELEASE";
 
-/// The variable with the milliseconds that it waits in the middle of its middle step.
+/// The variable with the milliseconds to pause halfway through the middle step.
 pub const PAUSE_MS: &str = "MIGRATION_PAUSE_MS";
 
-/// What it says there: a part of a line.
+/// Part of the line that the stand-in logs at that pause.
 pub const HALF_DONE: &str = "is half done";

@@ -1,7 +1,7 @@
-//! What was deployed, by digest: whether a run that is repeated meets the same system and the same overlay.
+//! Digests of what was deployed, to verify that a rerun uses the same system and overlay.
 //!
-//! Digests are SHA-256 in hexadecimal. That of the system is taken over a list of its files, in the form that `sha256sum`
-//! writes and checks; that of the overlay over its rendered objects, whatever their order.
+//! Digests are hexadecimal SHA-256. The system digest covers a list of its files in `sha256sum` format; the overlay
+//! digest covers its rendered objects, regardless of order.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,23 +10,23 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-/// So many digits stand in a command: short enough to read, and nobody forges them.
+/// Digits shown in a command: short enough to read, and forgery is not a concern.
 const SHOWN_DIGITS: usize = 12;
 
-/// Fewer digits than this would be met by chance.
-const FEWEST: usize = 8;
+/// Minimum number of digits; fewer could match by chance.
+const MIN_DIGITS: usize = 8;
 
 /// The digests of one deployment.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Digest {
-    /// Of the files in the system's folder.
+    /// Digest of the files in the system's folder.
     pub system: String,
-    /// Of the objects that the overlay renders to, before a provider of clusters adapts them.
+    /// Digest of the overlay's rendered objects, before a provider adapts them.
     pub overlay: String,
 }
 
 impl Digest {
-    /// The option by which a command expects this very deployment.
+    /// The `--expect-digest` option that pins a command to this deployment.
     pub fn option(&self) -> String {
         format!("--expect-digest system={},overlay={}", abbreviated(&self.system), abbreviated(&self.overlay))
     }
@@ -37,7 +37,7 @@ pub fn abbreviated(digest: &str) -> &str {
     digest.get(..SHOWN_DIGITS).unwrap_or(digest)
 }
 
-/// What a command expects: the beginnings of digests.
+/// The digest prefixes given with `--expect-digest`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Expected {
     pub system: Option<String>,
@@ -45,7 +45,7 @@ pub struct Expected {
 }
 
 impl Expected {
-    /// What is not as expected, a sentence each.
+    /// One sentence for each digest that does not match.
     pub fn differences(&self, found: &Digest) -> Vec<String> {
         let parts = [
             ("the system's folder", &self.system, &found.system),
@@ -53,7 +53,7 @@ impl Expected {
         ];
         let differs = |(what, expected, found): (&str, &Option<String>, &String)| {
             let expected = expected.as_ref().filter(|expected| !found.starts_with(expected.as_str()))?;
-            Some(format!("{what} is not what it was: expected {expected}, found {}", abbreviated(found)))
+            Some(format!("{what} has changed: expected {expected}, found {}", abbreviated(found)))
         };
         parts.into_iter().filter_map(differs).collect()
     }
@@ -72,8 +72,8 @@ impl FromStr for Expected {
                 "overlay" => &mut expected.overlay,
                 _ => return Err(format!("`{part}` is neither system=DIGEST nor overlay=DIGEST")),
             };
-            if !(FEWEST..=64).contains(&digest.len()) || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-                return Err(format!("`{digest}` is no digest: {FEWEST} to 64 hexadecimal digits"));
+            if !(MIN_DIGITS..=64).contains(&digest.len()) || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+                return Err(format!("`{digest}` is not a digest: expected {MIN_DIGITS} to 64 hexadecimal digits"));
             }
             *place = Some(digest);
         }
@@ -91,14 +91,14 @@ pub fn listing(files: &BTreeMap<String, String>) -> String {
     files.iter().map(|(path, digest)| format!("{digest}  {path}\n")).collect()
 }
 
-/// The digest of objects, in whatever order they and their fields are.
+/// The digest of objects, independent of object and field order.
 pub fn of_objects(objects: &[Value]) -> String {
     let mut lines: Vec<String> = objects.iter().map(|object| sorted(object).to_string()).collect();
     lines.sort();
     of_bytes(lines.join("\n").as_bytes())
 }
 
-/// The value with the fields of every object in the order of their names.
+/// The value with the fields of every object sorted by name.
 fn sorted(value: &Value) -> Value {
     match value {
         Value::Array(items) => items.iter().map(sorted).collect(),
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_of_objects_and_fields_does_not_matter_and_everything_else_does() {
+    fn digest_ignores_only_object_and_field_order() {
         let (a, b) = (json!({"kind": "A", "spec": {"x": 1, "y": [1, 2]}}), json!({"kind": "B"}));
         let turned = json!({"spec": {"y": [1, 2], "x": 1}, "kind": "A"});
         let of = of_objects(&[a.clone(), b.clone()]);
@@ -131,25 +131,25 @@ mod tests {
     }
 
     #[test]
-    fn what_a_command_carries_is_what_it_expects() {
+    fn expect_digest_option_matches_its_deployment() {
         let option = digest().option();
         let expected: Expected = option.strip_prefix("--expect-digest ").unwrap().parse().unwrap();
         assert_eq!(expected.differences(&digest()), [""; 0]);
         let other = Digest { overlay: of_bytes(b"changed"), ..digest() };
         let differences = expected.differences(&other);
         assert_eq!(differences.len(), 1, "{differences:?}");
-        assert!(differences[0].starts_with("the rendered overlay is not what it was: expected "), "{differences:?}");
+        assert!(differences[0].starts_with("the rendered overlay has changed: expected "), "{differences:?}");
     }
 
     #[test]
-    fn either_part_may_be_left_out_and_nonsense_is_named() {
+    fn either_part_is_optional_and_invalid_input_is_reported() {
         let only = "overlay=sha256:0123ABCDEF".parse::<Expected>().unwrap();
         assert_eq!(only, Expected { system: None, overlay: Some("0123abcdef".into()) });
         for (text, says) in [
             ("", "neither system=DIGEST nor overlay=DIGEST"),
             ("0123456789ab", "neither"),
-            ("system=0123", "`0123` is no digest"),
-            ("system=not-hexadecimal", "is no digest"),
+            ("system=0123", "`0123` is not a digest"),
+            ("system=not-hexadecimal", "is not a digest"),
         ] {
             let error = text.parse::<Expected>().unwrap_err();
             assert!(error.contains(says), "{text}: {error}");
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_of_files_is_one_that_sha256sum_reads() {
+    fn listing_uses_sha256sum_format() {
         let files = BTreeMap::from([("b".to_owned(), of_bytes(b"")), ("a/c".to_owned(), of_bytes(b"x"))]);
         let empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         assert!(listing(&files).ends_with(&format!("{empty}  b\n")), "{}", listing(&files));

@@ -1,11 +1,11 @@
-//! Names as Kubernetes takes them (RFC 1123): labels for namespaces and hosts, subdomains for objects.
+//! Kubernetes name validation (RFC 1123): labels for namespaces and hosts, subdomains for objects.
 
-/// The longest label.
+/// Maximum length of a label.
 const LABEL: usize = 63;
-/// The longest subdomain.
+/// Maximum length of a subdomain.
 const SUBDOMAIN: usize = 253;
 
-/// Whether it is one word of lower-case letters, digits and inner dashes.
+/// Whether `name` is a DNS label: lower-case letters, digits and inner dashes.
 pub fn is_label(name: &str) -> bool {
     let is_part = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     !name.is_empty()
@@ -15,12 +15,12 @@ pub fn is_label(name: &str) -> bool {
         && !name.ends_with('-')
 }
 
-/// Whether it is labels with dots between them, as most objects may be called.
+/// Whether `name` is a DNS subdomain (dot-separated labels), as most object names must be.
 pub fn is_subdomain(name: &str) -> bool {
     name.len() <= SUBDOMAIN && name.split('.').all(is_label)
 }
 
-/// The label that resembles a text most; nothing where no letter or digit of it can be kept.
+/// Converts text to the closest DNS label; `None` if it has no usable letter or digit.
 pub fn label_of(text: &str) -> Option<String> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let label = words.collect::<Vec<&str>>().join("-").to_ascii_lowercase();
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_and_subdomains_are_told_from_other_names() {
+    fn labels_and_subdomains_are_validated() {
         let long = "a".repeat(64);
         for (name, label, subdomain) in [
             ("web", true, true),

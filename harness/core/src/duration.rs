@@ -1,15 +1,15 @@
-//! Lengths of time as people write them: `500ms`, `15s`, `2m`, `1m30s`, `1h`.
+//! Human-readable durations: `500ms`, `15s`, `2m`, `1m30s`, `1h`.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::time::Duration;
 
-/// A length of time as findings, proofs and histories have it: whole microseconds, and `u64::MAX` for more than that holds.
+/// A duration in whole microseconds, as findings, proofs and histories store it. Saturates at `u64::MAX`.
 pub fn micros(time: Duration) -> u64 {
     u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// A length of time, written with its unit wherever it is written.
+/// A duration that is always written with its unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct HumanDuration(pub Duration);
 
@@ -40,7 +40,7 @@ impl HumanDuration {
         (!text.is_empty()).then_some(Self(total))
     }
 
-    /// As sentences have it: `12 s`, `0.4 s`. However little time something took, it took some.
+    /// Formats for use in sentences: `12 s`, `0.4 s`. A non-zero duration is never rounded down to zero.
     pub fn in_words(self) -> String {
         let tenths = (self.0.as_millis() + 50) / 100;
         match (tenths / 10, tenths % 10) {
@@ -85,7 +85,7 @@ impl<'de> Deserialize<'de> for HumanDuration {
         let text = String::deserialize(deserializer)?;
         Self::parse(&text).ok_or_else(|| {
             serde::de::Error::custom(format!(
-                "`{text}` is not a length of time; write a number with its unit, such as 500ms, 15s, 1m30s or 1h"
+                "`{text}` is not a duration; write a number with its unit, such as 500ms, 15s, 1m30s or 1h"
             ))
         })
     }
@@ -97,10 +97,10 @@ mod tests {
 
     #[test]
     fn sentences_have_seconds_with_a_space() {
-        for (ms, told) in
+        for (ms, expected) in
             [(0, "0 s"), (1, "0.1 s"), (400, "0.4 s"), (12_000, "12 s"), (12_340, "12.3 s"), (120_000, "120 s")]
         {
-            assert_eq!(HumanDuration(Duration::from_millis(ms)).in_words(), told);
+            assert_eq!(HumanDuration(Duration::from_millis(ms)).in_words(), expected);
         }
     }
 
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_written_span_is_short() {
+    fn display_is_compact() {
         for (ms, text) in [(250, "250ms"), (1_500, "1.5s"), (15_000, "15s"), (120_000, "2m"), (90_000, "1m30s")] {
             assert_eq!(HumanDuration(Duration::from_millis(ms)).to_string(), text);
         }

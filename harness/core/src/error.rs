@@ -1,18 +1,18 @@
-//! Something that went wrong outside the system under test, said for the person who has to do something about it.
+//! Errors outside the system under test, with hints for the user.
 
 use crate::run::ExitCode;
 use std::fmt;
 
-/// What kind of error it is; the exit code follows from it.
+/// The kind of an error, which determines the exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// What was asked for cannot be done: a name, a file, a flag, a missing package.
+    /// Invalid input: a name, a file, a flag, a missing package.
     Input,
-    /// The harness or the cluster did not do what it was told.
+    /// An operation of the harness or the cluster failed.
     Harness,
 }
 
-/// What was being done and what was found, and on lines of their own what may be done next.
+/// An error message with its context, and hints that are printed on separate lines.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Error {
     pub kind: ErrorKind,
@@ -29,13 +29,13 @@ impl Error {
         Self { kind: ErrorKind::Harness, message: message.into(), hints: vec![] }
     }
 
-    /// Adds what may be done next.
+    /// Adds a suggested next step.
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self
     }
 
-    /// Says what was being done when it happened.
+    /// Prefixes the message with the operation that failed.
     pub fn doing(mut self, doing: impl fmt::Display) -> Self {
         self.message = format!("{doing}: {}", self.message);
         self
@@ -57,12 +57,12 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Says what was being done when something else failed.
+/// Adds context to foreign errors.
 pub trait WithContext<T> {
-    /// `doing` says what was being done.
+    /// `doing` describes the operation that failed.
     ///
     /// # Errors
-    /// The same error, as one of the harness.
+    /// The original error, converted to a harness error.
     fn with_context<D: fmt::Display>(self, doing: impl FnOnce() -> D) -> Result<T, Error>;
 }
 

@@ -1,4 +1,4 @@
-//! Everything that happens in a run. `events.jsonl` holds one [`Record`] a line; every report is made from these alone.
+//! The events of a run. `events.jsonl` holds one [`Record`] per line; every report is built from these alone.
 //!
 //! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error in each of them.
 
@@ -28,7 +28,7 @@ pub const SCHEMA: u32 = 2;
 pub struct Record {
     #[schemars(extend("const" = SCHEMA))]
     pub schema: u32,
-    /// Milliseconds since 1970, by the clock of the machine that ran this.
+    /// Milliseconds since the Unix epoch, by the clock of the machine that ran Gauntlet.
     pub at_ms: u64,
     #[serde(flatten)]
     pub event: Event,
@@ -42,25 +42,24 @@ impl Record {
     /// The line, without its line break.
     ///
     /// # Errors
-    /// When a value has no form in JSON, such as a number that is not a number.
+    /// When a value cannot be represented in JSON, such as NaN.
     pub fn to_line(&self) -> Result<String, serde_json::Error> {
         serde_json::to_string(self)
     }
 
-    /// Reads a line of this version back.
+    /// Parses a line of the current schema version.
     ///
     /// # Errors
-    /// It is no such line.
+    /// The line is not a valid record.
     pub fn from_line(line: &str) -> Result<Self, String> {
         serde_json::from_str(line).map_err(|error| format!("not an event of schema {SCHEMA}: {error}"))
     }
 }
 
-/// Reads the lines of an `events.jsonl` that this version or an older one has written. The last line is left out where it
-/// was cut off by a crash.
+/// Parses an `events.jsonl` written by this or an older version. A last line truncated by a crash is ignored.
 ///
 /// # Errors
-/// The number of a line and why it is no event.
+/// The line number and the reason why the line is not an event.
 pub fn parse(text: &str) -> Result<Vec<Record>, String> {
     #[derive(Deserialize)]
     struct Version {
@@ -83,20 +82,20 @@ pub fn parse(text: &str) -> Result<Vec<Record>, String> {
     Ok(records)
 }
 
-/// The JSON schema of one line of `events.jsonl`, for readers in other languages. It allows fields that it does not name,
-/// as readers should: new ones come without a new version.
+/// The JSON schema of one line of `events.jsonl`, for readers in other languages. It allows unknown fields, as readers
+/// should: fields are added without a version change.
 pub fn json_schema() -> serde_json::Value {
     schemars::schema_for!(Record).to_value()
 }
 
-/// What a run is about, said once at its start.
+/// Describes a run; recorded once at its start.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct RunHeader {
     pub run: RunId,
     pub seed: Seed,
     pub system: String,
     pub overlay: String,
-    /// What was deployed in place of the overlay: the overlay broken in one way on purpose.
+    /// The mutant deployed instead of the overlay: the overlay with one deliberate defect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutant: Option<String>,
     pub provider: String,
@@ -104,44 +103,44 @@ pub struct RunHeader {
     pub versions: BTreeMap<String, String>,
     /// The scenarios that will run, in order; with `--repeat` a name has a `#2` suffix and so on.
     pub scenarios: Vec<String>,
-    /// The command that runs all this again with the same seed.
+    /// The command that repeats the run with the same seed.
     pub rerun: String,
-    /// Where the document that makes the promises can be read.
+    /// Location of the document that makes the promises.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub document: Option<String>,
-    /// What the system's contract promises.
+    /// The promises of the system's contract.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub promises: Vec<Promised>,
-    /// Images whose real programs do not run, and what does in their place.
+    /// Images whose real programs do not run, each with its stand-in.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stand_ins: BTreeMap<String, String>,
-    /// Programs of the deployment itself ran, or stores of which its contract promises something.
+    /// Whether the deployment's own programs ran, or stores that its contract makes promises about.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_real_programs: bool,
-    /// Failures that are known and decide nothing.
+    /// Known failures that do not affect the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<Accepted>,
-    /// What a reader has to know of how it was deployed, a sentence each.
+    /// Notes for the reader on how the system was deployed, one sentence each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
 }
 
 impl RunHeader {
-    /// Whether stand-ins ran in place of every program that is the deployment's own: then only its manifests were tried.
+    /// Whether stand-ins replaced all of the deployment's own programs, so that only its manifests were tested.
     pub fn is_of_manifests_only(&self) -> bool {
         !self.stand_ins.is_empty() && !self.has_real_programs
     }
 
-    /// What the contract promises, without what is expected of every deployment.
+    /// The contract's promises, excluding the expectations that apply to every deployment.
     pub fn of_contract(&self) -> impl Iterator<Item = &Promised> {
         self.promises.iter().filter(|promised| !expectation::ALL.iter().any(|expected| expected.id == promised.id))
     }
 
-    /// The program that has to keep the promise of this result and did not run: what held is a setting.
+    /// The program responsible for this result's promise, if it did not run: only its configuration was checked.
     pub fn absent_program(&self, result: &CheckResult) -> Option<&str> {
         let promised = self.promises.iter().find(|promised| promised.id == result.check.promise)?;
         let program = promised.absent_program.as_deref()?;
-        // Where nothing stands in for it, the cluster may have it: what the running system did counts then.
+        // Without a stand-in, the cluster may provide the program, and the observed behaviour counts.
         let is_setting = matches!(result.finding, Finding::Conformance { .. });
         (is_setting || self.stand_ins.contains_key(program)).then_some(program)
     }
@@ -152,29 +151,29 @@ impl RunHeader {
     }
 }
 
-/// A sentence that a document holds the deployment to.
+/// A promise that a document makes about the deployment.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Promised {
     pub id: String,
     pub says: String,
-    /// Where the document says so.
+    /// Where the document makes the promise.
     pub reference: String,
-    /// The part of the document's address that leads to this place.
+    /// The part of the document's URL that links to the passage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
-    /// The passage, word for word.
+    /// The passage, verbatim.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quote: Option<String>,
-    /// No person has confirmed it, so it decides nothing.
+    /// Not confirmed by a person, so it does not affect the verdict.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unconfirmed: bool,
-    /// The scenarios that judge it; none where no entry of the contract refers to it. Absent where that is not known.
+    /// The scenarios that judge the promise; empty if no contract entry refers to it, absent if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged_by: Option<BTreeSet<String>>,
-    /// The bundled system whose contract judges it.
+    /// The bundled system whose contract judges the promise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged_in: Option<String>,
-    /// The program that has to keep it and did not run: what holds is configured, and not proven.
+    /// The program responsible for the promise, if it did not run: the promise is then configured, not proven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub absent_program: Option<String>,
 }
@@ -195,14 +194,14 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// What is being done, as progress shows it.
+    /// The title shown in progress output.
     pub fn title(self) -> &'static str {
         match self {
             Self::Start => "start the run",
             Self::Packages => "install host packages",
             Self::Render => "render the overlay",
             Self::Cluster => "bring up the cluster",
-            Self::Prerequisites => "create what must exist first",
+            Self::Prerequisites => "create the prerequisites",
             Self::Apply => "apply the overlay",
             Self::SteadyState => "wait for the steady state",
             Self::Diagnostics => "collect diagnostics",
@@ -211,7 +210,7 @@ impl Stage {
     }
 }
 
-/// A part of a scenario, in the order in which they come.
+/// The phases of a scenario, in execution order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
@@ -228,35 +227,35 @@ impl Phase {
     pub fn title(self) -> &'static str {
         match self {
             Self::SteadyState => "steady state",
-            Self::Control => "workload without the fault",
+            Self::Control => "control run",
             Self::Inject => "inject",
             Self::Observe => "observe",
             Self::Heal => "heal",
-            Self::Recovery => "steady state again",
+            Self::Recovery => "recover",
             Self::Judge => "judge",
         }
     }
 }
 
-/// Everything that can happen. `scenario` is always a name from [`RunHeader::scenarios`].
+/// An event of a run. `scenario` is always a name from [`RunHeader::scenarios`].
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "event")]
 pub enum Event {
     RunStarted(RunHeader),
-    /// What is deployed, by digest; said once it is rendered.
+    /// Digests of the deployment; recorded once it is rendered.
     DeploymentDigest {
         #[serde(flatten)]
         digest: Digest,
-        /// What is not what the command expected of it, a sentence each.
+        /// Mismatches with `--expect-digest`, one sentence each.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         differs: Vec<String>,
     },
-    /// Images that name one release while a program of another runs in their place, and what that one says of itself;
-    /// said where there are any.
+    /// Images for which a different release than the named one runs, with the version that it reports. Recorded only if
+    /// there are any.
     OtherReleases {
         images: BTreeMap<String, String>,
     },
-    /// What a reader of the results has to know of the deployment, as the run's header has it, and what only showed later.
+    /// A note on the deployment, like those in the run header, that was only discovered later.
     Remark {
         text: String,
     },
@@ -268,7 +267,7 @@ pub enum Event {
         stage: Stage,
         took_ms: u64,
     },
-    /// Something is awaited: said when waiting begins and whenever what was last seen changes.
+    /// Recorded when a wait begins and whenever the last observed state changes.
     Waiting {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         scenario: Option<String>,
@@ -277,7 +276,7 @@ pub enum Event {
         waited_ms: u64,
         deadline_ms: u64,
     },
-    /// Something worth telling that changes nothing.
+    /// An informational message that does not affect results.
     Note {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         scenario: Option<String>,
@@ -288,7 +287,7 @@ pub enum Event {
         provider: String,
         kubernetes: String,
         nodes: Vec<String>,
-        /// What a cluster that exists already was found to have and to lack, by what was looked for.
+        /// Results of inspecting an existing cluster, keyed by the feature that was checked.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         found: BTreeMap<String, String>,
     },
@@ -306,7 +305,7 @@ pub enum Event {
     FaultInjecting {
         scenario: String,
         fault: FaultId,
-        /// What is done to what, as the fault says it.
+        /// The fault's own description of its action and target.
         description: String,
     },
     FaultProven {
@@ -328,12 +327,12 @@ pub enum Event {
         scenario: String,
         result: CheckResult,
     },
-    /// How clients fared; recorded when their histories are in.
+    /// A time series of client results; recorded once the histories are collected.
     ClientSeries {
         scenario: String,
         series: Series,
     },
-    /// A pod came to be something else. At the start of a scenario every pod is told.
+    /// A pod's state changed. Also recorded for every pod at the start of a scenario.
     PodChanged {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         scenario: Option<String>,
@@ -347,7 +346,7 @@ pub enum Event {
         #[serde(flatten)]
         seen: KubernetesEvent,
     },
-    /// Gauntlet did something to the system that is no fault.
+    /// Gauntlet performed an action on the system that is not a fault.
     Action {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         scenario: Option<String>,
@@ -359,19 +358,19 @@ pub enum Event {
         scenario: Option<String>,
         file: DiagnosticsFile,
     },
-    /// Who was expected to reach whom, and who did; said when all of it is judged.
+    /// Expected and observed connectivity; recorded once the whole matrix is judged.
     NetworkMatrix {
         scenario: String,
         matrix: Matrix,
     },
-    /// The run's metrics against those of earlier runs. The last one counts: a run can be compared again.
+    /// The run's metrics compared with earlier runs. A run can be compared repeatedly; the last comparison counts.
     BaselineCompared(Comparison),
     ScenarioFinished {
         scenario: String,
         verdict: Verdict,
         observations: Observations,
         took_ms: u64,
-        /// The command that runs this one again with the same seed.
+        /// The command that repeats this scenario with the same seed.
         rerun: String,
         /// Folder of the diagnostics, relative to the run's folder.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -390,7 +389,7 @@ pub enum Event {
     },
 }
 
-/// Makes something of events as they happen: progress on a terminal, a report file. Sees nothing else.
+/// Processes events as they happen, for terminal progress or a report file. Events are its only input.
 pub trait Consumer: Send {
     fn consume(&mut self, record: &Record);
 
@@ -408,7 +407,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_survives_its_line() {
+    fn an_event_is_parsed_back_from_its_line() {
         let event = Event::ScenarioFinished {
             scenario: "redis.failover".into(),
             verdict: Verdict::error("lost the cluster"),
@@ -428,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_of_this_version_and_the_last_are_read_and_others_refused() {
+    fn current_and_previous_schema_are_parsed_and_others_rejected() {
         let (now, before) =
             (r#"{"schema":2,"at_ms":5,"event":"interrupted"}"#, r#"{"schema":1,"at_ms":4,"event":"interrupted"}"#);
         let records = parse(&format!("{before}\n{now}\n{{\"schema\":2,\"at_")).unwrap();

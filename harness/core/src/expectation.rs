@@ -1,25 +1,25 @@
-//! What is expected of every deployment, whoever wrote it. Reports show these beside the promises of a contract.
+//! Expectations that apply to every deployment. Reports show them beside the promises of a contract.
 
 use crate::event::Promised;
 
-/// Something that the documentation of Kubernetes, or of a store, leads everybody to expect.
+/// Behaviour that users can expect, based on the documentation of Kubernetes or of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Expectation {
-    /// Stands where the id of a promise stands. Once runs were recorded with it, it does not change.
+    /// Used in place of a promise id. Must not change once runs have been recorded with it.
     pub id: &'static str,
     pub says: &'static str,
-    /// Why everybody may expect it: what happens otherwise.
+    /// The rationale: what goes wrong otherwise.
     pub reason: &'static str,
-    /// The page of the documentation that it follows from.
+    /// The documentation page that the expectation is based on.
     pub reference: &'static str,
-    /// Where that is: a whole address, or what follows `https://kubernetes.io/docs/`.
+    /// The page's full URL, or its path below `https://kubernetes.io/docs/`.
     pub page: &'static str,
 }
 
 pub const ACCEPTED: Expectation = Expectation {
     id: "kubernetes.accepts-manifests",
     says: "The API accepts every object",
-    reason: "What the API refuses is never deployed, and `kubectl apply` leaves the rest half done",
+    reason: "Rejected objects are never deployed, and `kubectl apply` leaves the deployment partially applied",
     reference: "Kubernetes documentation, Kubernetes API Concepts",
     page: "reference/using-api/api-concepts/",
 };
@@ -27,7 +27,7 @@ pub const ACCEPTED: Expectation = Expectation {
 pub const REFERS: Expectation = Expectation {
     id: "kubernetes.refers-to-what-exists",
     says: "Services, ingresses, disruption budgets, policies and autoscalers refer to something that exists",
-    reason: "A selector or a name that matches nothing is no error for Kubernetes: the object has no effect, and nobody is told",
+    reason: "A selector or a name that matches nothing is not an error in Kubernetes: the object silently has no effect",
     reference: "Kubernetes documentation, Labels and Selectors",
     page: "concepts/overview/working-with-objects/labels/",
 };
@@ -35,23 +35,23 @@ pub const REFERS: Expectation = Expectation {
 pub const STARTS: Expectation = Expectation {
     id: "kubernetes.starts",
     says: "Every workload starts and becomes ready",
-    reason: "A rollout waits for pods that become ready, and Services send nothing to others",
+    reason: "A rollout waits for pods to become ready, and Services send traffic only to ready pods",
     reference: "Kubernetes documentation, Pod Lifecycle, Container probes",
     page: "concepts/workloads/pods/pod-lifecycle/#container-probes",
 };
 
 pub const STAYS_READY: Expectation = Expectation {
     id: "kubernetes.stays-ready",
-    says: "Without a fault no container restarts, no pod loses its readiness and none has to move",
-    reason: "Clients lose their requests with each restart, and what restarts without a fault does worse with one",
+    says: "Without a fault no container restarts, and no pod becomes unready or is replaced",
+    reason: "Each restart drops client requests, and a container that restarts without a fault does worse under one",
     reference: "Kubernetes documentation, Pod Lifecycle, Container restarts",
     page: "concepts/workloads/pods/pod-lifecycle/#container-restarts",
 };
 
-pub const NOT_WARNED_OF: Expectation = Expectation {
+pub const NO_WARNING_EVENTS: Expectation = Expectation {
     id: "kubernetes.is-not-warned-of",
-    says: "Without a fault the cluster does not warn of the same thing again and again",
-    reason: "Repeated warnings are how a cluster tells of what will not get better by itself",
+    says: "Without a fault the cluster records no repeated warning events",
+    reason: "Repeated warnings indicate a problem that will not resolve by itself",
     reference: "Kubernetes documentation, Debug Running Pods",
     page: "tasks/debug/debug-application/debug-running-pod/",
 };
@@ -59,23 +59,23 @@ pub const NOT_WARNED_OF: Expectation = Expectation {
 pub const ANSWERS: Expectation = Expectation {
     id: "kubernetes.services-answer",
     says: "Every Service answers",
-    reason: "A Service is there so that clients reach its pods",
+    reason: "A Service exists so that clients can reach its pods",
     reference: "Kubernetes documentation, Service",
     page: "concepts/services-networking/service/",
 };
 
-pub const LEADS_IN: Expectation = Expectation {
+pub const INGRESS_ROUTES: Expectation = Expectation {
     id: "kubernetes.ingresses-lead-in",
     says: "Every route of an Ingress leads to a pod that answers",
-    reason: "A route to nowhere shows only when somebody from outside asks",
+    reason: "A route without a working backend is only noticed when an external client uses it",
     reference: "Kubernetes documentation, Ingress",
     page: "concepts/services-networking/ingress/",
 };
 
-pub const DOES_AS_SET: Expectation = Expectation {
+pub const INGRESS_SETTINGS: Expectation = Expectation {
     id: "kubernetes.ingresses-do-as-set",
-    says: "Certificates of an Ingress are for its hosts, and its annotations have the effect that they name",
-    reason: "Controllers ignore annotations that they do not understand, and serve a certificate of their own in place of a wrong one",
+    says: "Certificates of an Ingress match its hosts, and its annotations take effect",
+    reason: "Controllers ignore annotations that they do not understand, and serve their default certificate instead of an invalid one",
     reference: "Kubernetes documentation, Ingress, TLS",
     page: "concepts/services-networking/ingress/#tls",
 };
@@ -91,15 +91,15 @@ pub const RESTARTS: Expectation = Expectation {
 pub const ROLLS_BACK: Expectation = Expectation {
     id: "kubernetes.rolls-back",
     says: "A release that does not start can be rolled back",
-    reason: "Going back is the quickest way out of a bad release",
+    reason: "A rollback is the quickest way to recover from a bad release",
     reference: "Kubernetes documentation, Deployments, Rolling Back a Deployment",
     page: "concepts/workloads/controllers/deployment/#rolling-back-a-deployment",
 };
 
 pub const UPGRADES: Expectation = Expectation {
     id: "kubernetes.upgrades",
-    says: "It can be rolled out over the release before",
-    reason: "Some changes are accepted for a new deployment only, such as those of selectors, and show first in production",
+    says: "The deployment can be upgraded from the previous release",
+    reason: "Some changes are accepted only on a fresh install, such as changed selectors, and first fail in production",
     reference: "Kubernetes documentation, Deployments, Updating a Deployment",
     page: "concepts/workloads/controllers/deployment/#updating-a-deployment",
 };
@@ -107,30 +107,30 @@ pub const UPGRADES: Expectation = Expectation {
 pub const REPLACES: Expectation = Expectation {
     id: "kubernetes.replaces-pods",
     says: "A pod that is lost is replaced",
-    reason: "Pods are lost whenever a node fails, and nobody is there to start them again",
+    reason: "Pods are lost whenever a node fails, and must be replaced without manual intervention",
     reference: "Kubernetes documentation, Pod Lifecycle, Pod lifetime",
     page: "concepts/workloads/pods/pod-lifecycle/#pod-lifetime",
 };
 
 pub const KEEPS_DATA: Expectation = Expectation {
     id: "kubernetes.keeps-data",
-    says: "What a database has committed outlives its pods",
-    reason: "Pods are replaced at any time, and their own file systems go with them",
+    says: "Committed data survives the replacement of a database's pods",
+    reason: "Pods are replaced at any time, and their local file systems are deleted with them",
     reference: "Kubernetes documentation, Persistent Volumes",
     page: "concepts/storage/persistent-volumes/",
 };
 
 pub const BACKS_UP: Expectation = Expectation {
     id: "postgresql.restores-dumps",
-    says: "A dump by pg_dump brings a PostgreSQL database back to the state that it had",
-    reason: "A backup that was never restored may lack something",
+    says: "A pg_dump backup restores a PostgreSQL database to its earlier state",
+    reason: "A backup that was never restored may be incomplete",
     reference: "PostgreSQL documentation, SQL Dump",
     page: "https://www.postgresql.org/docs/current/backup-dump.html",
 };
 
 pub const HAS_MEMORY: Expectation = Expectation {
     id: "kubernetes.has-memory",
-    says: "No container is killed for want of memory",
+    says: "No container is OOM-killed",
     reason: "The kernel kills such a container without notice, in the middle of its work",
     reference: "Kubernetes documentation, Resource Management for Pods and Containers",
     page: "concepts/configuration/manage-resources-containers/",
@@ -139,15 +139,15 @@ pub const HAS_MEMORY: Expectation = Expectation {
 pub const DRAINS: Expectation = Expectation {
     id: "kubernetes.drains",
     says: "Every node can be drained, and evicted pods become ready elsewhere",
-    reason: "Nodes are drained for each upgrade of the cluster; one that cannot be blocks it, or loses its pods at once",
+    reason: "Nodes are drained for every cluster upgrade; a node that cannot be drained blocks the upgrade, or loses all its pods at once",
     reference: "Kubernetes documentation, Safely Drain a Node",
     page: "tasks/administer-cluster/safely-drain-node/",
 };
 
 pub const SCALES: Expectation = Expectation {
     id: "kubernetes.autoscales",
-    says: "Autoscalers add pods for more load, as many as they may have become ready, and pods are removed after the load",
-    reason: "Without room, or without requests to compare with, an autoscaler adds nothing when the load comes",
+    says: "Autoscalers add pods under load, the maximum number of replicas becomes ready, and pods are removed after the load",
+    reason: "Without spare capacity or resource requests, an autoscaler cannot scale up under load",
     reference: "Kubernetes documentation, Horizontal Pod Autoscaling",
     page: "tasks/run-application/horizontal-pod-autoscale/",
 };
@@ -162,23 +162,23 @@ pub const SERVES: Expectation = Expectation {
 
 pub const SPREADS: Expectation = Expectation {
     id: "kubernetes.spreads-pods",
-    says: "Pods that ask to be in several zones are",
+    says: "Pods that request zone spreading run in several zones",
     reason: "Otherwise the loss of one zone takes all of them",
     reference: "Kubernetes documentation, Pod Topology Spread Constraints",
     page: "concepts/scheduling-eviction/topology-spread-constraints/",
 };
 
-/// All of them.
+/// All expectations.
 pub const ALL: [Expectation; 19] = [
     ACCEPTED,
     REFERS,
     STARTS,
     STAYS_READY,
-    NOT_WARNED_OF,
+    NO_WARNING_EVENTS,
     HAS_MEMORY,
     ANSWERS,
-    LEADS_IN,
-    DOES_AS_SET,
+    INGRESS_ROUTES,
+    INGRESS_SETTINGS,
     RESTARTS,
     ROLLS_BACK,
     UPGRADES,
@@ -192,7 +192,7 @@ pub const ALL: [Expectation; 19] = [
 ];
 
 impl Expectation {
-    /// Where the documentation says so.
+    /// The URL of the documentation page.
     pub fn url(self) -> String {
         match self.page.starts_with("https://") {
             true => self.page.to_owned(),
@@ -200,7 +200,7 @@ impl Expectation {
         }
     }
 
-    /// As the header of a run lists it among the promises.
+    /// Converts the expectation to a promise for the run header.
     pub fn promised(self) -> Promised {
         Promised {
             id: self.id.to_owned(),

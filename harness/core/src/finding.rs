@@ -1,5 +1,5 @@
-//! What checks see, as data, which reports turn into sentences. Text stands in it where there is no more than text: what an API, a
-//! store or a program said, an error, and what was last seen of something that was waited for.
+//! Findings: what checks observed, as data that reports turn into sentences. Free text is used only where nothing more
+//! structured exists: output of an API, a store or a program, an error, or the last observed state during a wait.
 
 mod not_observed;
 
@@ -20,43 +20,43 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// What a check saw. Times are in microseconds.
+/// The observation of a check. Times are in microseconds.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Finding {
-    /// What was looked for, with nothing to add.
+    /// The expected state, with no further details.
     AsExpected,
-    /// What an API, a store or a program said, or the message of an error.
+    /// A message from an API, a store or a program, or an error message.
     Message {
         text: String,
     },
-    /// It came to be after that time.
+    /// The condition was met after this time.
     Took {
         us: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         limit_us: Option<u64>,
     },
-    /// It had not come to be when waiting for it ended.
+    /// The condition was not met before the timeout.
     TimedOut {
         after_us: u64,
-        /// What was allowed, where it was waited for longer.
+        /// The limit, if the wait was longer than it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         limit_us: Option<u64>,
-        /// What was there instead.
+        /// The last observed state.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         last_seen: Option<String>,
     },
-    /// A value and the one that is promised.
+    /// The promised and the observed value.
     Value {
         expected: String,
         found: String,
     },
-    /// So many members of all see it so; most of them have to.
+    /// How many of the members agree; a majority is required.
     Majority {
         agree: u32,
         of: u32,
     },
-    /// Too little was seen for a conclusion.
+    /// Too little was observed for a conclusion.
     Insufficient {
         reasons: Vec<Shortfall>,
     },
@@ -68,12 +68,12 @@ pub enum Finding {
         allowed: Allowed,
         examples: Anomalies,
     },
-    /// What a client's history holds that must not be, among so many acknowledged operations.
+    /// Anomalies in a client's history, and the number of acknowledged operations.
     History {
         acknowledged: u64,
         anomalies: Anomalies,
     },
-    /// Of so many accepted jobs, those that ended in other states than the promised one, and how many were done too late.
+    /// Accepted jobs that ended in a state other than the promised one, and how many finished late.
     JobsNotDone {
         of: u64,
         states: BTreeMap<String, u64>,
@@ -88,7 +88,7 @@ pub enum Finding {
         us: u64,
         limit_us: u64,
     },
-    /// The same where it would have been short enough, had DNS not been wrong about a name for `stale_us` while its pod was ready.
+    /// Unavailability that exceeded the limit only because DNS was stale for `stale_us` while the name's pod was ready.
     StaleAddress {
         client: String,
         name: String,
@@ -96,7 +96,7 @@ pub enum Finding {
         stale_us: u64,
         limit_us: u64,
     },
-    /// Requests whose connection the server ended before it had answered.
+    /// Requests whose connection the server closed before responding.
     CutRequests {
         cut: u64,
         of: u64,
@@ -107,17 +107,17 @@ pub enum Finding {
         failed: u64,
         of: u64,
         limit_percent: f64,
-        /// Too many failed, and never for longer than a Service takes to follow its pods.
+        /// Too many failed, but only in bursts no longer than a Service takes to update its endpoints.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         in_short_bursts: bool,
     },
-    /// The time that 99 of 100 requests did not exceed, of so many.
+    /// The 99th percentile latency and the number of requests.
     Latency {
         p99_us: u64,
         requests: u64,
         limit_us: u64,
     },
-    /// What became of operations that must not be acknowledged.
+    /// Outcomes of operations that must not be acknowledged.
     Refusals {
         refused: u64,
         acknowledged: u64,
@@ -129,33 +129,33 @@ pub enum Finding {
         of: u64,
     },
 
-    /// Evictions that were asked for at once, under a budget.
+    /// Evictions requested at the same time under a disruption budget.
     Evictions {
         granted: u32,
         allowed: u32,
         replicas: u32,
         within_us: u64,
-        /// What the API answered to the one that it refused.
+        /// The API's response to the refused eviction.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         refusal: Option<String>,
         /// Pods of other workloads that the budget counts, too.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         other_pods: Vec<String>,
     },
-    /// Connections to a database that were open at once, where so many are needed at most.
+    /// Simultaneously open database connections, and the maximum number needed.
     Connections {
         open: u32,
         needed: u32,
-        /// What the database said to the one that it refused.
+        /// The database's error for the refused connection.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         refusal: Option<String>,
     },
-    /// How few members were ready when one of them began to leave.
+    /// The lowest number of ready members at a moment when one began to leave.
     Members {
         ready: u32,
         of: u32,
         quorum: u32,
-        /// What was done to the cluster then, and since when.
+        /// The disruption in progress at that time; `after_us` is the time since it began.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         during: Option<Situation>,
         #[serde(default)]
@@ -171,42 +171,42 @@ pub enum Finding {
     NoEvictionAllowed {
         budget: String,
     },
-    /// Objects that the API refused, and what it said.
+    /// Objects that the API rejected, with its messages.
     NotAccepted {
         messages: BTreeMap<String, String>,
     },
-    /// What the cluster warns of, by object. Older versions also recorded other mistakes with it.
+    /// The cluster's warnings, by object. Older versions also recorded other mistakes in this variant.
     Mistakes {
         messages: BTreeMap<String, String>,
     },
-    /// What reading the manifests shows of the object that the check is about.
+    /// A mistake in the manifest of the check's subject.
     InManifest {
         mistake: Box<MistakeKind>,
     },
-    /// The same of several, by object or by host.
+    /// Mistakes in several manifests, by object or by host.
     InManifests {
         mistakes: BTreeMap<String, Vec<MistakeKind>>,
     },
-    /// Routes of an Ingress on which no pod answers, by address: why they cannot lead to one, or what there is instead.
+    /// Ingress routes on which no pod responds, by address: the manifest mistake, or the last observed state.
     SilentRoutes {
         mistakes: BTreeMap<String, MistakeKind>,
         last_seen: BTreeMap<String, String>,
     },
-    /// How a request was answered that was to be answered otherwise.
+    /// A request returned an unexpected status.
     Status {
         url: String,
         status: u16,
     },
-    /// A request had no answer, and what its client says of that.
+    /// A request got no response, with the client's error.
     NoAnswer {
         url: String,
         message: String,
     },
-    /// What the Ingress that the check is about does other than it says.
+    /// A way in which the checked Ingress does not behave as configured.
     IngressMistake {
         mistake: Box<IngressMistake>,
     },
-    /// The same by address or by host.
+    /// Several Ingress mistakes, by address or by host.
     IngressMistakes {
         mistakes: BTreeMap<String, Vec<IngressMistake>>,
     },
@@ -245,10 +245,10 @@ pub enum Finding {
         cause: Box<StartupCause>,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         log: Vec<String>,
-        /// It ended so soon that NetworkPolicies may not have admitted its pod yet.
+        /// The container exited so early that NetworkPolicies may not have admitted its pod yet.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         may_be_too_early: bool,
-        /// What was late for its pod, and may be why.
+        /// Delays that affected the pod and may be the cause.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         delays: Vec<Delay>,
     },
@@ -258,31 +258,31 @@ pub enum Finding {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         differences: Vec<PropertyDifference>,
     },
-    /// A container that ended while nothing was done to it, and why where the cluster knows.
+    /// A container that exited without a fault, with the reason if the cluster reports one.
     ContainerEnded {
         pod: String,
         exit_code: i32,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
     },
-    /// Pods that are gone, and others that are there instead.
+    /// Pods that were replaced by others.
     Replaced {
         pods: Vec<String>,
     },
-    /// The zone in which all pods of a workload are.
+    /// All pods of a workload are in this one zone.
     OneZone {
         zone: String,
     },
-    /// The `selectPolicy` of an autoscaler lets it remove no pods.
+    /// An autoscaler's `selectPolicy` disables scale-down.
     ScaleDownDisabled,
-    /// An autoscaler went to more pods at a time than its policies allow.
+    /// An autoscaler added more pods in one step than its policies allow.
     AddedTooFast {
         pods: u32,
         allowed: u32,
     },
-    /// Limits keep pods from using as much CPU as their autoscaler waits for.
+    /// CPU limits keep pods below their autoscaler's utilization target.
     LimitedUse(LimitedUse),
-    /// An autoscaler cannot tell what its pods use, and what it says of that.
+    /// An autoscaler cannot get its pods' metrics, with its message.
     NotMeasured {
         message: String,
     },
@@ -291,13 +291,13 @@ pub enum Finding {
         pods: u32,
         least: u32,
     },
-    /// An autoscaler removed a pod before the end of its stabilization window, or although it may remove none.
+    /// An autoscaler removed a pod before the end of its stabilization window, or although scale-down is disabled.
     RemovedTooSoon {
         after_us: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         window_us: Option<u64>,
     },
-    /// Servers whose certificates lack the names by which clients know them.
+    /// Servers whose certificates do not cover the names that clients use.
     NamesNotCovered {
         certificates: Vec<NameNotCovered>,
     },
@@ -309,22 +309,22 @@ pub enum Finding {
     WithoutPods {
         us: u64,
     },
-    /// Liveness probes that fail, so that the container will be restarted: what the cluster says, by pod.
+    /// Failing liveness probes, which will restart the container: the cluster's messages, by pod.
     LivenessFails {
         messages: BTreeMap<String, String>,
     },
-    /// Pods whose containers must not change, and those that did.
+    /// Pods whose containers must not restart, and those that did.
     Restarts {
         pods: Vec<String>,
         restarted: Vec<Restart>,
     },
 
-    /// Workloads that only the release before has and whose pods still answer, by Service.
+    /// Workloads that exist only in the previous release and whose pods still respond, by Service.
     OldPods {
         services: BTreeMap<String, Vec<String>>,
     },
 
-    /// Who serves what the lost member served.
+    /// The member that took over from the lost one.
     TakenOver {
         by: String,
     },
@@ -332,18 +332,18 @@ pub enum Finding {
     Primaries {
         members: Vec<String>,
     },
-    /// How many replicas confirm what a primary commits, and whether it waits for that before it acknowledges.
+    /// How many replicas confirm a primary's commits, and whether it waits for them before acknowledging.
     Confirmations {
         replicas: u32,
         are_awaited: bool,
     },
-    /// Copies that each stream has.
+    /// The replica count of each stream.
     StreamReplicas {
         expected: u32,
         streams: BTreeMap<String, Option<u32>>,
     },
 
-    /// What one source of the network matrix reached, and the first connections that were not as promised.
+    /// Results for one source of the network matrix, and the first connections that were not as promised.
     Reachability {
         allowed: u32,
         denied: u32,
@@ -352,12 +352,12 @@ pub enum Finding {
         more: u32,
     },
 
-    /// How the job of a backup ended, and what it left under names of backups.
+    /// How a backup Job ended, and the backup files that it left.
     BackupJob {
         end: JobEnd,
         files: LeftFiles,
     },
-    /// Files of a backup: the time in their names where the set is complete, else what is there.
+    /// Backup files: the timestamp in their names if the set is complete, otherwise the files found.
     BackupFiles {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         time: Option<String>,
@@ -367,7 +367,7 @@ pub enum Finding {
     },
     /// There is no complete backup to restore from.
     NoBackup,
-    /// A program that was to back a store up has not done so.
+    /// A backup program produced no backup.
     NotSaved {
         program: String,
         cause: NotSaved,
@@ -379,7 +379,7 @@ pub enum Finding {
         action: String,
         message: String,
     },
-    /// A command of the document that did not succeed, and the last that it said. It had not ended in its time where it has no exit code.
+    /// A documented command that failed, with its last output. No exit code means that it timed out.
     CommandFailed {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         exit_code: Option<i32>,
@@ -392,12 +392,12 @@ pub enum Finding {
         #[serde(default)]
         damage: Damage,
     },
-    /// A store could be read in whole, where it must not be.
+    /// A store's data was fully readable although it must not be.
     DataReadable,
-    /// Data after a restore beside what was there before.
+    /// Restored data compared with the original.
     Dataset(DatasetComparison),
 
-    /// A volume that does not do what is promised of it.
+    /// A volume that does not behave as promised.
     Volume {
         state: VolumeState,
     },
@@ -405,26 +405,26 @@ pub enum Finding {
     NoRollback {
         is_paused: bool,
     },
-    /// An alert that does not do what is promised of it.
+    /// An alert that does not behave as promised.
     Alert {
         state: AlertState,
     },
-    /// A limit was exceeded while so many tasks could run at once on so few processors of this machine.
+    /// A limit was exceeded while the host was overloaded, with its runnable tasks and CPU count.
     Overloaded {
         seen: Box<Finding>,
         runnable: u32,
         processors: u32,
     },
-    /// What shows that all was well without a fault, where no history of a client does.
+    /// Shows that the control was clean, where there is no client history.
     Observed {
         observed: Box<Observed>,
     },
-    /// Why nothing can be said.
+    /// Why the check could not reach a conclusion.
     NotObserved {
         reason: NotObserved,
     },
 
-    /// What an older version of Gauntlet recorded, in its words.
+    /// Free text recorded by an older version of Gauntlet.
     Recorded {
         title: String,
         detail: String,
@@ -457,41 +457,41 @@ impl Finding {
     }
 }
 
-/// What a volume does instead of what is promised.
+/// How a volume deviates from its promise.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum VolumeState {
-    /// It went with its claim.
+    /// The volume was deleted with its claim.
     Deleted,
-    /// It outlived its claim, and a file on it has other text than was written, or is gone.
+    /// The volume outlived its claim, but a file on it is changed or missing.
     DataLost { written: String, read: Option<String> },
-    /// A pod that may not mount it is admitted, by this policy or since there is none.
+    /// A pod that may not mount the volume is admitted, by this policy or because the policy does not exist.
     Open { policy: String, policy_exists: bool },
 }
 
-/// What an alert does instead of what is promised. Times are in microseconds.
+/// How an alert deviates from its promise. Times are in microseconds.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum AlertState {
-    /// It is on while nothing is wrong.
+    /// The alert is active while nothing is wrong.
     On { expression: String },
-    /// Prometheus has no rule for it.
+    /// Prometheus has no rule for the alert.
     NoRule,
-    /// It reaches the Alertmanager, and only with another severity.
+    /// The alert reaches Alertmanager, but only with a different severity.
     OtherSeverity { severity: String, promised: String },
-    /// It fires in a replay in which its cause is not there.
+    /// The alert fires in a replay without its cause.
     WithoutCause { expression: String },
-    /// It fires before its cause has lasted as long as promised.
+    /// The alert fires before its cause has lasted as long as promised.
     TooEarly { promised_us: u64 },
-    /// Its cause has lasted for that time, and it does not fire.
+    /// The alert does not fire although its cause has lasted this long.
     TooLate { after_us: u64, promised_us: u64 },
 }
 
-/// Something that was late for a pod, since the cluster has the delays of real ones.
+/// A delay that affected a pod because the cluster simulates the delays of real clusters.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Delay {
     pub kind: DelayKind,
-    /// The image or the name that it is about.
+    /// The affected image or DNS name.
     pub of: String,
     pub us: u64,
 }
@@ -501,11 +501,11 @@ pub struct Delay {
 pub enum DelayKind {
     /// A container waited for its image.
     ImagePull,
-    /// DNS answered with what it had found that long ago, and another answer would have been right.
+    /// DNS returned a stale cached answer of this age.
     DnsCache,
 }
 
-/// What may be lost.
+/// The allowed loss.
 #[derive(Debug, Clone, Copy, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Allowed {
@@ -513,10 +513,10 @@ pub enum Allowed {
     Percent(f64),
 }
 
-/// A server whose certificate lacks the name by which clients know it.
+/// A server whose certificate does not cover the name that clients use.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct NameNotCovered {
-    /// Its pod or its address.
+    /// The server's pod or address.
     pub server: String,
     pub name: String,
     /// The names that the certificate has instead.
@@ -546,7 +546,7 @@ pub struct PropertyDifference {
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum StartupCause {
-    /// The container ends again and again.
+    /// The container exits repeatedly.
     CrashLoop {
         restarts: i32,
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -556,28 +556,28 @@ pub enum StartupCause {
     MissingObject {
         object: String,
     },
-    /// The node cannot get the image.
+    /// The node cannot pull the image.
     Image {
         image: String,
-        /// Of the container's waiting state, such as `ImagePullBackOff`; empty in results that older releases recorded.
+        /// The container's waiting reason, such as `ImagePullBackOff`; empty in results that older releases recorded.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         reason: String,
         message: String,
     },
-    /// The node cannot make the container.
+    /// The node cannot create the container.
     ContainerNotCreated {
         message: String,
     },
-    /// No node has room for the pod, or none that it accepts.
+    /// No eligible node has capacity for the pod.
     NotScheduled {
         message: String,
     },
-    /// A ready pod of the same workload has the pod's volume on another node, where it stays.
+    /// The pod's volume is held on another node by a ready pod of the same workload, which does not release it.
     VolumeInUse {
         claim: String,
-        /// Who has it.
+        /// The pod that holds the volume.
         pod: String,
-        /// The pod that waits is to take the other one's place in an update.
+        /// The waiting pod is meant to replace the holder in an update.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_update: bool,
     },
@@ -588,7 +588,7 @@ pub enum StartupCause {
     JobFailed {
         message: String,
     },
-    /// The deadline has passed, and this is what was still missing.
+    /// The deadline passed; the message says what was still missing.
     NotReady {
         after_us: u64,
         message: String,
@@ -596,17 +596,17 @@ pub enum StartupCause {
 }
 
 impl StartupCause {
-    /// Whether no cluster takes the name of the image, so that neither time nor another cluster helps.
+    /// Whether the image name is invalid, so that neither waiting nor another cluster helps.
     pub fn has_invalid_image_name(&self) -> bool {
         matches!(self, Self::Image { reason, .. } if reason == "InvalidImageName")
     }
 }
 
-/// A container that is not the one that it was.
+/// A container that was restarted or replaced.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Restart {
     pub pod: String,
-    /// Restarts that its status counted before, and counts now; nothing where it has no container any more.
+    /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
     pub before: i32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub now: Option<i32>,
@@ -620,7 +620,7 @@ pub enum JobEnd {
     Failed {
         message: String,
     },
-    /// It had not ended after that time.
+    /// The Job was still running after this time.
     Running {
         after_us: u64,
     },
@@ -630,11 +630,11 @@ pub enum JobEnd {
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum NotSaved {
-    /// It failed, and what it said.
+    /// The program failed with this output.
     Failed { exit_code: i32, message: String },
-    /// It reported success, and its file is empty.
+    /// The program reported success, but its file is empty.
     Empty,
-    /// It reported success, and this stands in place of the size of its file.
+    /// The program reported success, but this was printed instead of the file's size.
     UnknownSize { printed: String },
 }
 
@@ -645,23 +645,23 @@ pub enum LeftFiles {
     Listed {
         names: Vec<String>,
     },
-    /// They could not be listed, and why.
+    /// The files could not be listed.
     Unknown {
         message: String,
     },
 }
 
-/// How what a store holds differs from what it held.
+/// How a store's current data differs from the original.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct DatasetComparison {
     pub items: DatasetItems,
-    /// How many there were.
+    /// Number of original items.
     pub total: usize,
-    /// How many of them are gone.
+    /// Number of missing items.
     pub missing: usize,
-    /// How many of them are there and not as they were.
+    /// Number of changed items.
     pub changed: usize,
-    /// How many are there besides that were not there before.
+    /// Number of items that did not exist before.
     #[serde(default)]
     pub added: usize,
     /// How many differ in each shard, stream or schema.
@@ -686,7 +686,7 @@ impl DatasetComparison {
     }
 }
 
-/// For progress: how much is not as it was.
+/// Summarizes the differences for progress output.
 impl std::fmt::Display for DatasetComparison {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} of {} missing, {} changed", self.missing, self.total, self.changed)?;
@@ -699,7 +699,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_certificates_are_told_as_people_write_them() {
+    fn certificate_names_are_shown_without_rustls_wrappers() {
         let presented = ["DnsName(\"*.nats.shop.svc\")", "IpAddress(10.0.0.1)", "DirectoryName"].map(str::to_owned);
         let covers = NameNotCovered::new("nats-0", "nats-0.bank.svc", &presented).covers;
         assert_eq!(covers, ["*.nats.shop.svc", "10.0.0.1", "DirectoryName"]);

@@ -1,37 +1,37 @@
-//! What is seen of an Ingress beside the way to its pods, as data: reports make the sentences. Runs are recorded with it, so variants and
-//! fields keep their names.
+//! Findings about an Ingress other than routing, as data that reports turn into sentences. They are serialized in
+//! recorded runs, so variants and fields must keep their names.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What an Ingress does other than it says or a contract promises. Annotations are named without what all of ingress-nginx begin with.
+/// How an Ingress deviates from its configuration or from a contract. Annotation names omit the ingress-nginx prefix.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum IngressMistake {
-    /// An annotation for CORS, and none that enables it.
+    /// A CORS annotation is set, but CORS is not enabled.
     CorsNotEnabled { annotation: String },
-    /// Pages of this origin may not ask, and are meant to. `allowed` is `Access-Control-Allow-Origin`.
+    /// This origin should be allowed, but is refused. `allowed` is `Access-Control-Allow-Origin`.
     OriginRefused {
         origin: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         allowed: Option<String>,
     },
-    /// Pages of this origin may ask, and no annotation names it. `allowed` is `Access-Control-Allow-Origin`.
+    /// This origin is allowed although no annotation names it. `allowed` is `Access-Control-Allow-Origin`.
     OriginAllowed { origin: String, allowed: String },
-    /// Pages of this origin may use other methods than those that are meant.
+    /// The methods allowed for this origin differ from the intended ones.
     OtherMethods { origin: String, allowed: String, meant: String },
 
-    /// The controller overlooks this value of `limit-rps`.
+    /// The controller ignores this value of `limit-rps`.
     LimitNotNumber { limit: String },
-    /// Clients send more requests each second than a limit lets in.
+    /// Clients send more requests per second than a rate limit allows.
     LimitBelowLoad { annotation: String, limit: u32, load: u32 },
 
-    /// Plain HTTP is redirected to something else than HTTPS.
+    /// Plain HTTP is redirected to something other than HTTPS.
     RedirectedElsewhere { location: String },
     /// Plain HTTP is answered.
     NotRedirected { status: u16 },
 
-    /// The annotation `affinity` is absent or names something else than a cookie.
+    /// The `affinity` annotation is absent or is not `cookie`.
     NoCookie {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         affinity: Option<String>,
@@ -41,7 +41,7 @@ pub enum IngressMistake {
     /// The path of the cookie is this pattern.
     CookieForPattern { path: String },
 
-    /// nginx has another time than the one that is wanted, or none.
+    /// An nginx timeout is missing or differs from the requested one.
     OtherTimeout {
         annotation: String,
         wanted: String,
@@ -50,25 +50,25 @@ pub enum IngressMistake {
         found: Option<String>,
     },
 
-    /// No client accepts what a Secret has for a host.
+    /// A Secret's certificate for a host would be rejected by every client.
     Certificate { secret: String, problem: CertificateProblem },
 }
 
-/// What is wrong with a Secret as that of a host.
+/// Why a TLS Secret is invalid for a host.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CertificateProblem {
     NoCertificate,
     NoPrivateKey,
-    /// `tls.crt` has no certificate in PEM, and what its reader says.
+    /// `tls.crt` holds no PEM certificate, with the parser's error.
     UnreadableCertificate {
         message: String,
     },
-    /// The same of `tls.key` and its private key.
+    /// `tls.key` holds no PEM private key, with the parser's error.
     UnreadablePrivateKey {
         message: String,
     },
-    /// The certificate is not for the host, and what its reader says.
+    /// The certificate does not match the host, with the verifier's error.
     OtherHost {
         message: String,
     },
@@ -78,17 +78,17 @@ pub enum CertificateProblem {
     NotYetValid {
         days_left: u64,
     },
-    /// The private key is that of another certificate.
+    /// The private key belongs to another certificate.
     OtherPrivateKey,
 }
 
-/// Why no connection was left silent to see for how long nginx waits.
+/// Why nginx's timeout was not tested with an idle connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoSilence {
-    /// Another check does so with a WebSocket that is promised.
+    /// Another check tests it with a promised WebSocket.
     WebsocketPromised,
-    /// Other connections have taken the time for it.
+    /// Other connections used up the available time.
     NoTimeLeft,
     /// nginx waits for a minute at most.
     AtMostMinute,

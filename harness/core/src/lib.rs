@@ -1,39 +1,39 @@
 //! The domain of Gauntlet, without any I/O: what a deployment promises, what an experiment is, and how it is judged.
 //!
 //! - [`contract`]: `system.yaml`, what a deployment promises, strictly parsed and checked against itself
-//! - [`yaml`], [`problem`], [`suggest`]: parsing with positions, and what a person reads when it fails
-//! - [`scenario`]: what is known of a scenario before it runs, and which ones a command line selects
-//! - [`capability`]: powers that a provider of clusters may have and a scenario may need
-//! - [`manifests`]: objects with their files, workloads, Services and what belongs together
-//! - [`conformance`]: whether manifests are as a contract says
+//! - [`yaml`], [`problem`], [`suggest`]: parsing with positions, and its error messages
+//! - [`scenario`]: scenario metadata, and selection of scenarios on the command line
+//! - [`capability`]: capabilities that a provider may have and a scenario may need
+//! - [`manifests`]: objects with their files, workloads, Services and their relations
+//! - [`conformance`]: whether manifests conform to a contract
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
-//! - [`permissions`]: whether accounts may do what a contract says and nothing else
+//! - [`permissions`]: whether accounts have exactly the permissions that a contract lists
 //! - [`proposal`]: a contract proposed from manifests, for a person to confirm
-//! - [`check`], [`finding`]: one result of one check, as data; [`names`]: those of checks and metrics
-//! - [`checks`]: from what a run recorded to results, also later
-//! - [`proof`]: what shows that a fault took effect, and that it is healed
+//! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of checks and metrics
+//! - [`checks`]: results computed from what a run recorded, also in a recheck
+//! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
-//! - [`expectation`]: what is expected of every deployment, whatever its contract says
+//! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
-//! - [`lint`]: mistakes in manifests that show without a cluster
-//! - [`ingress`]: what an Ingress does other than it says
-//! - [`matrix`]: who was expected to reach whom, and who did
-//! - [`event`]: everything that happens in a run; reports are made from nothing else
-//! - [`node_agent`]: what is said to the agent on a node, and what it answers
-//! - [`database_migration`]: what is said to a stand-in that changes the schema of a database, and what it answers
+//! - [`lint`]: mistakes in manifests that can be found without a cluster
+//! - [`ingress`]: how an Ingress deviates from its configuration
+//! - [`matrix`]: expected and observed network connectivity
+//! - [`event`]: the events of a run, the only input of reports
+//! - [`node_agent`]: requests and responses of the node agent
+//! - [`database_migration`]: requests and responses of the stand-in that migrates a database schema
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes
-//! - [`history`], [`checkers`]: what clients did and saw, and what that says of the store behind them
-//! - [`schema1`]: what the first version of the schema recorded, as this one has it
+//! - [`history`], [`checkers`]: client operations, and what they show about the store
+//! - [`schema1`]: conversion of records from schema version 1
 //! - [`timeline`]: what happened when, for reports
 //! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
-//! - [`dataset`]: known data before and after it was lost and restored
-//! - [`digest`]: what was deployed, by digest
-//! - [`error`]: what went wrong outside the system under test, and what to do next
-//! - [`redact`]: what must not be told, taken out of what is
+//! - [`dataset`]: test data compared before a loss and after the restore
+//! - [`digest`]: digests of what was deployed
+//! - [`error`]: errors outside the system under test, with hints
+//! - [`redact`]: removal of secrets from output
 //! - [`pattern`]: patterns in which `*` stands for anything
-//! - [`duration`]: lengths of time as people write them
-//! - [`dns`]: names as Kubernetes takes them
+//! - [`duration`]: human-readable durations
+//! - [`dns`]: Kubernetes name validation
 
 pub mod baseline;
 pub mod capability;

@@ -1,5 +1,5 @@
-//! Mistakes in manifests that show without a cluster. Each breaks something that is [expected](crate::expectation) of every
-//! deployment: there are no rules of style. What the API itself would refuse is not looked at here.
+//! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](crate::expectation) of every
+//! deployment: there are no style rules. API validation is not checked here.
 
 mod addresses;
 mod autoscalers;
@@ -32,7 +32,7 @@ use std::mem::discriminant;
 /// A mistake in one object.
 #[derive(Debug, Clone)]
 pub struct Mistake<'a> {
-    /// What it breaks.
+    /// The expectation that the mistake breaks.
     pub breaks: Expectation,
     pub manifest: &'a Manifest,
     pub problem: Problem,
@@ -42,7 +42,7 @@ pub struct Mistake<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Problem {
     pub kind: MistakeKind,
-    /// What it is about within the object: what is referred to, a container or a field.
+    /// The affected part of the object: a reference, a container or a field.
     pub about: String,
 }
 
@@ -51,12 +51,12 @@ impl Problem {
         Self { kind, about: about.into() }
     }
 
-    /// A refusal by the API, which is known by nothing but what the API says.
+    /// A rejection by the API, identified only by the API's message.
     pub fn refused(message: String) -> Self {
         Self::new(message.clone(), MistakeKind::Refused { message })
     }
 
-    /// Where the missing object is, if the one that refers to it names no namespace.
+    /// The namespace in which the missing object exists, if the referring object specifies none.
     pub fn namespace(&self) -> Option<&str> {
         match &self.kind {
             MistakeKind::MissingObject { namespace, .. } => namespace.as_deref(),
@@ -64,7 +64,7 @@ impl Problem {
         }
     }
 
-    /// Whether it is the same kind of mistake, whatever it is about.
+    /// Whether both are the same kind of mistake, regardless of subject.
     pub fn is_alike(&self, other: &Self) -> bool {
         discriminant(&self.kind) == discriminant(&other.kind)
     }
@@ -75,20 +75,20 @@ pub const WITHOUT_NAME: &str =
     "metadata.name is missing: `kubectl apply` needs a name, and `generateName` works with `kubectl create` only";
 
 /// ConfigMaps that every namespace has.
-const EVERYWHERE: [&str; 1] = ["kube-root-ca.crt"];
+const BUILT_IN_CONFIG_MAPS: [&str; 1] = ["kube-root-ca.crt"];
 
-/// Namespaces in which a cluster keeps its own pods, roles and settings, which no deployment brings along.
-const OF_CLUSTERS: [&str; 2] = ["kube-system", "kube-public"];
+/// Namespaces for a cluster's own pods, roles and settings, which are not part of any deployment.
+const SYSTEM_NAMESPACES: [&str; 2] = ["kube-system", "kube-public"];
 
-/// What the keys of labels begin with that controllers give to their pods.
+/// Prefixes of the label keys that controllers add to their pods.
 const SET_BY_CONTROLLERS: [&str; 5] =
     ["statefulset.kubernetes.io/", "apps.kubernetes.io/", "batch.kubernetes.io/", "job-name", "controller-uid"];
 
 /// The keys that a cluster puts into a Secret of this type.
-const OF_ACCOUNT_TOKENS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
+const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
 
-/// All mistakes that can be told from the manifests alone. Where custom resources or programs may make what is missing, nothing
-/// is said of it.
+/// All mistakes that can be found from the manifests alone. A missing object is not reported if custom resources or
+/// programs may create it.
 pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     let manifests = &manifests.scaled_by_keda();
     let lint = Lint::of(manifests);
@@ -104,7 +104,7 @@ pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
         lint.references(workload).into_iter().chain(others).collect::<Vec<_>>()
     };
     let mut all: Vec<Mistake<'a>> = manifests.workloads.iter().flat_map(of_workload).collect();
-    // Pods of CronJobs mostly carry no labels, and nothing else is asked of them.
+    // Pods of CronJobs usually have no labels; only their references are checked.
     let unlabelled = manifests.unusable.iter().map(|(workload, _)| workload);
     all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
     let bare = manifests.all.iter().filter_map(|manifest| Workload::of_pod(manifest));
@@ -144,13 +144,13 @@ pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     all
 }
 
-/// Services to whose pods the NetworkPolicies of the manifests admit nobody on any of their ports, each with its mistake.
+/// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
 pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, MistakeKind)> {
     let lint = Lint::of(manifests);
     manifests.of_kind("Service").filter_map(|service| Some((service, lint.closed(service)?))).collect()
 }
 
-/// Probes that ask a port by a name which their container does not have: they fail for ever.
+/// Probes that use a port name that their container does not declare: they always fail.
 fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let mut found = Vec::new();
     for container in workload.all_containers() {
@@ -169,7 +169,7 @@ fn probes(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     found
 }
 
-/// Hooks that ask a port by a name which their container does not have. Where `postStart` fails, the container is ended.
+/// Hooks that use a port name that their container does not declare. If `postStart` fails, the container is killed.
 fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let mut found = Vec::new();
     for container in workload.all_containers() {
@@ -187,7 +187,7 @@ fn hook_ports(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     found
 }
 
-/// Images whose names no cluster accepts.
+/// Images with invalid names.
 fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     let named = workload.all_containers().filter_map(|container| container["image"].as_str());
     let mistaken = named.filter(|name| !image::is_valid(name));
@@ -195,10 +195,10 @@ fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     mistaken.map(|name| (STARTS, problem(name))).collect()
 }
 
-/// Whether somebody may make pods, or what they need, of a custom resource. Those that only say how to reach, watch or scale what is
-/// there make nothing, and a ScaledJob has its pods in its manifest.
+/// Whether an operator may create pods, or their dependencies, from a custom resource. Routing, monitoring and scaling
+/// resources create none, and a ScaledJob has its pod template in its manifest.
 fn may_create(custom: &Manifest) -> bool {
-    const ONLY_TELL: [&str; 6] = [
+    const PASSIVE_GROUPS: [&str; 6] = [
         "gateway.networking.k8s.io",
         KEDA,
         "networking.istio.io",
@@ -207,7 +207,7 @@ fn may_create(custom: &Manifest) -> bool {
         "traefik.containo.us",
     ];
     const MONITORS: [&str; 4] = ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"];
-    !ONLY_TELL.contains(&custom.group()) && !MONITORS.contains(&custom.kind())
+    !PASSIVE_GROUPS.contains(&custom.group()) && !MONITORS.contains(&custom.kind())
 }
 
 /// Whether a role lets a program of the deployment create workloads, pods or their settings.
@@ -216,7 +216,7 @@ fn lets_create(role: &Manifest) -> bool {
     rules_for(role, &["*", "create"], &CREATED).next().is_some()
 }
 
-/// The rules for one of these verbs on one of these resources, where this is a role.
+/// The rules for one of these verbs on one of these resources, if the manifest is a role.
 fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
     let is_role = ["Role", "ClusterRole"].contains(&role.kind());
     let is_for = move |rule: &&Value| has_any(rule, "resources", resources) && has_any(rule, "verbs", verbs);
@@ -227,17 +227,17 @@ fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
     list(rule, key).any(|it| any.iter().any(|known| *it == **known))
 }
 
-/// What is wrong with one object, and what that breaks.
+/// A lint rule: returns an object's problems, each with the expectation that it breaks.
 type Rule<'a, 'm> = fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(Expectation, Problem)>;
 
-/// Pods that the manifests lead to.
+/// Pods that the manifests create.
 struct Pods<'a> {
     namespace: &'a str,
     labels: BTreeMap<&'a str, &'a str>,
     spec: &'a Value,
 }
 
-/// Of every object that is a pod or has a template of one.
+/// The pods of every object that is a pod or has a pod template.
 fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
     let of = |manifest: &&'a Manifest| {
         let places = ["/spec/jobTemplate/spec/template", "/spec/jobTargetRef/template", "/spec/template", ""];
@@ -253,7 +253,7 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
     pods: Vec<Pods<'a>>,
-    /// Nobody makes further objects: there are no custom resources, and no programs that may.
+    /// No further objects can be created: there are no custom resources, and no programs with permission to create any.
     is_whole: bool,
 }
 
@@ -264,13 +264,13 @@ impl<'a, 'm> Lint<'a, 'm> {
         Self { manifests, pods: pods(manifests), is_whole }
     }
 
-    /// Whether what is not in the manifests is not in this namespace either.
+    /// Whether the manifests contain every object of this namespace.
     fn is_all_of(&self, namespace: &str) -> bool {
-        self.is_whole && !OF_CLUSTERS.contains(&namespace)
+        self.is_whole && !SYSTEM_NAMESPACES.contains(&namespace)
     }
 
-    /// An object that is referred to and is not there. `from` looks for it in its own namespace; where it names none, the object may be
-    /// in the one that was meant.
+    /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
+    /// may exist in the intended one.
     fn missing(&self, from: Option<&Manifest>, reference: Reference, kind: &str, name: &str) -> Problem {
         let namespace = from.filter(|from| from.stated_namespace().is_none()).and_then(|_| {
             let mut of_that_name = self.manifests.of_kind(kind).filter(|it| it.name() == name);
@@ -280,7 +280,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         Problem::new(object.clone(), MistakeKind::MissingObject { reference, object, namespace })
     }
 
-    /// Whether a StatefulSet makes this claim for one of its pods.
+    /// Whether a StatefulSet creates this claim for one of its pods.
     fn is_claimed(&self, namespace: &str, claim: &str) -> bool {
         let is_ordinal = |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_digit());
         let mut sets =
@@ -293,7 +293,8 @@ impl<'a, 'm> Lint<'a, 'm> {
         })
     }
 
-    /// What pods cannot start without. Secrets, and classes of storage and priority, mostly come from elsewhere.
+    /// Missing objects that pods need to start. Secrets, StorageClasses and PriorityClasses usually come from
+    /// elsewhere.
     fn references(&self, workload: &Workload<'a>) -> Vec<Mistake<'a>> {
         let mut problems = Vec::new();
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
@@ -310,7 +311,7 @@ impl<'a, 'm> Lint<'a, 'm> {
                 (None, _)
                     if needed.kind != "Secret"
                         && self.is_all_of(workload.namespace)
-                        && !EVERYWHERE.contains(&needed.name)
+                        && !BUILT_IN_CONFIG_MAPS.contains(&needed.name)
                         && !(needed.kind == "PersistentVolumeClaim"
                             && self.is_claimed(workload.namespace, needed.name)) =>
                 {
@@ -342,7 +343,7 @@ impl<'a, 'm> Lint<'a, 'm> {
             .then(|| (SERVES, Problem::new("", MistakeKind::UpdateStopsAll)))
     }
 
-    /// Pods that a selector means. Labels that only controllers set are not looked at.
+    /// Pods that a selector matches. Labels that only controllers set are ignored.
     fn selected(&self, namespace: &str, selector: &Value) -> Vec<&Pods<'a>> {
         let mut selector = selector.clone();
         if let Some(labels) = selector["matchLabels"].as_object_mut() {
@@ -352,12 +353,12 @@ impl<'a, 'm> Lint<'a, 'm> {
         self.pods.iter().filter(|pods| pods.namespace == namespace && selects(selector, &pods.labels)).collect()
     }
 
-    /// A cluster deletes the Secret for the token of an account that is not there.
+    /// A cluster deletes the token Secret of a ServiceAccount that does not exist.
     fn token(&self, secret: &'a Manifest) -> Vec<(Expectation, Problem)> {
         const ACCOUNT: &str = "kubernetes.io/service-account.name";
         let account = secret.object["metadata"]["annotations"][ACCOUNT].as_str();
         let account = account.filter(|name| {
-            secret.object["type"] == OF_ACCOUNT_TOKENS.0
+            secret.object["type"] == ACCOUNT_TOKEN_KEYS.0
                 && *name != "default"
                 && self.is_all_of(secret.namespace())
                 && !self.manifests.has("ServiceAccount", secret.namespace(), name)
@@ -366,7 +367,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         problem.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
-    /// Whether a Service that selects no pods has addresses that somebody wrote down.
+    /// Whether a Service without a selector has manually defined endpoints.
     fn has_endpoints(&self, service: &Manifest) -> bool {
         const SERVICE: &str = "kubernetes.io/service-name";
         let is_its = |slice: &Manifest| {
@@ -398,7 +399,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         unknown.map(|name| (REFERS, problem(name))).collect()
     }
 
-    /// The role of a binding is its namespace's own. Those of the whole cluster mostly come from elsewhere.
+    /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
     fn binding(&self, binding: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let role = &binding.object["roleRef"];
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role" && self.is_all_of(binding.namespace()));
@@ -415,7 +416,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         schedule.map(|schedule| (STARTS, problem(schedule))).into_iter().collect()
     }
 
-    /// Without its Service, a webhook refuses whatever it is to look at.
+    /// Without its Service, a webhook rejects every request that it matches.
     fn webhooks(&self, configuration: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let asked = |webhook: &'a Value| {
             let asked = &webhook["clientConfig"]["service"];
@@ -457,7 +458,7 @@ impl<'a, 'm> Lint<'a, 'm> {
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
-    /// Of the Gateway API.
+    /// Checks the backends of a Gateway API route.
     fn route(&self, route: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let backends = list(&route.object["spec"], "rules").flat_map(|rule| list(rule, "backendRefs"));
         let services = backends.filter(|backend| backend["kind"].as_str().is_none_or(|kind| kind == "Service"));
@@ -470,8 +471,8 @@ impl<'a, 'm> Lint<'a, 'm> {
         services.filter_map(problem).map(|problem| (REFERS, problem)).collect()
     }
 
-    /// Why nothing answers who is sent to this Service, by the number or the name of a port. `from` is what sends there without naming a
-    /// namespace.
+    /// Why traffic to this Service port, given by number or name, reaches no pod. `from` is the referring object, if
+    /// its reference names no namespace.
     fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
         let mut services = self.manifests.of_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
@@ -499,9 +500,9 @@ impl<'a, 'm> Lint<'a, 'm> {
             return vec![selects_none()];
         }
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
-        // Where an autoscaler goes down to none, drains end by then.
+        // If an autoscaler scales to zero, drains complete by then.
         let is_steady = workloads.iter().all(|it| it.scaled_from != Some(0));
-        // An autoscaler brings them up to its minimum at once, and drains leave the pods of DaemonSets where they are.
+        // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
         let evicted = workloads.iter().filter(|it| is_evicted(it) && is_steady);
         let (replicas, least) = evicted.fold((0, 0), |(all, least), it| {
             (all + it.replicas(), least + it.scaled_from.unwrap_or_else(|| it.stated_replicas()))
@@ -511,9 +512,9 @@ impl<'a, 'm> Lint<'a, 'm> {
             let mistake = without_quorum(self.manifests, workload);
             found.extend(mistake.map(|mistake| (SERVES, Problem::new(workload.name, mistake))));
         }
-        if replicas > 0 && keeps_all(spec, replicas) {
+        if replicas > 0 && allows_no_eviction(spec, replicas) {
             found.push((DRAINS, Problem::new("", MistakeKind::NoEviction { pods: replicas })));
-        } else if least > 0 && keeps_all(spec, least) {
+        } else if least > 0 && allows_no_eviction(spec, least) {
             found.push((DRAINS, Problem::new("", MistakeKind::NoEvictionAtMinimum { pods: least })));
         }
         found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
@@ -534,13 +535,13 @@ fn selects_none() -> (Expectation, Problem) {
     (REFERS, Problem::new("", MistakeKind::SelectsNone))
 }
 
-/// Of a Service that has no such port.
+/// The problem for a Service that lacks the port.
 fn missing_port(reference: Reference, service: String, port: String) -> Problem {
     Problem::new(format!("{service} {port}"), MistakeKind::MissingPort { reference, service, port })
 }
 
 fn has_key(object: &Value, key: &str) -> bool {
-    let (kind, keys) = OF_ACCOUNT_TOKENS;
+    let (kind, keys) = ACCOUNT_TOKEN_KEYS;
     (object["type"] == kind && keys.contains(&key))
         || ["data", "stringData", "binaryData"].iter().any(|part| object[*part].get(key).is_some())
 }
@@ -550,8 +551,9 @@ fn is_evicted(workload: &Workload<'_>) -> bool {
     workload.is_serving() && workload.kind != "DaemonSet" && workload.initial_replicas() > 0
 }
 
-/// Why a cluster cannot tell how many pods a budget is about, and evicts none: `maxUnavailable` and percentages are of the replicas
-/// that controllers want, and some kinds have none. Pods of jobs stay when they are done, unless the manifest or Helm limits that.
+/// Why a cluster cannot compute a budget's expected pod count, and so evicts none: `maxUnavailable` and percentages are
+/// relative to the controllers' desired replicas, which some kinds lack. Completed Job pods remain, unless the manifest
+/// or Helm limits that.
 fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     const LIMITS: [&str; 2] = ["/spec/ttlSecondsAfterFinished", "/spec/jobTemplate/spec/ttlSecondsAfterFinished"];
     let has_none = |it: &&&Workload<'_>| {
@@ -567,9 +569,9 @@ fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     })
 }
 
-/// Whether a disruption budget allows none of so many pods to go.
-fn keeps_all(spec: &Value, replicas: u64) -> bool {
-    // Percentages are rounded up, of what must stay and of what may go alike.
+/// Whether a disruption budget allows no eviction at this replica count.
+fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
+    // Percentages are rounded up, for both `minAvailable` and `maxUnavailable`.
     let pods = |value: &Value| match value.as_str().and_then(|text| text.strip_suffix('%')) {
         Some(percent) => percent.parse::<u64>().ok().map(|percent| (replicas * percent).div_ceil(100)),
         None => value.as_u64().or_else(|| value.as_str()?.parse().ok()),

@@ -1,6 +1,6 @@
-//! Names of checks and metrics that the code shares: scenarios give them, reports have a title for each, recorded runs are
-//! compared by them. A name never changes once runs were recorded with it. A scenario may add its own without listing it
-//! here; reports then show the name itself.
+//! Shared names of checks and metrics: scenarios assign them, reports have a title for each, and recorded runs are
+//! compared by them. A name never changes once runs have been recorded with it. A scenario may add its own without
+//! listing it here; reports then show the name itself.
 
 macro_rules! names {
     ($(#[$doc:meta])* $list:ident: $($constant:ident = $name:literal,)*) => {

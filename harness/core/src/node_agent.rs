@@ -1,27 +1,27 @@
-//! What is said to the agent on a node and what it answers: powers over pods that the Kubernetes API does not give.
+//! The node agent's protocol: operations on pods that the Kubernetes API does not offer.
 //!
-//! One request is one line of JSON, and so is its answer. Every request also renews the lease: an agent that hears nothing
-//! for the length of its lease undoes everything by itself.
+//! Each request and each response is one line of JSON. Every request also renews the lease: an agent that receives no
+//! request before its lease expires heals all its faults by itself.
 
 use serde::{Deserialize, Serialize};
 
-/// What a node's agent is asked. All of it can be asked again without harm.
+/// A request to a node agent. All requests are safe to retry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "ask", rename_all = "kebab-case", rename_all_fields = "kebab-case")]
 pub enum Request {
-    /// Nothing but to go on.
+    /// Only renew the lease.
     Renew,
-    /// Kill a container's processes, and let those that are started in their place stand still.
+    /// Kill a container's processes, and pause those that are started in their place.
     Hold(Container),
-    /// Let what was started in the meantime go on; [`Answer::NotInEffect`] when it was not held.
+    /// Resume the processes started in the meantime; [`Answer::NotInEffect`] if the container was not held.
     Release(Container),
-    /// What the processes of a container do.
+    /// Report the state of a container's processes.
     Look(Container),
-    /// Put a fault into effect in the networks of pods; one with the same id is replaced, its counters go on.
+    /// Inject a fault into pod networks. A fault with the same id is replaced and keeps its counters.
     Disturb { id: String, rules: Vec<Rule> },
-    /// Take a fault away; [`Answer::NotInEffect`] when it was not there.
+    /// Remove a fault; [`Answer::NotInEffect`] if it was not active.
     Restore { id: String },
-    /// What a fault has done so far.
+    /// Report a fault's packet counters.
     Count { id: String },
     /// The rules and routes of the node's own network.
     Network,
@@ -33,7 +33,7 @@ pub enum Request {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Container {
-    /// The pod's UID: a pod that takes its place is another.
+    /// The pod's UID, which distinguishes it from a replacement pod.
     pub pod: String,
     pub container: String,
 }
@@ -45,7 +45,7 @@ pub struct Rule {
     /// The UID of the pod whose network it is.
     pub pod: String,
     pub direction: Direction,
-    /// As nftables takes it, in a table of the family `inet` that has the counters `seen` and `dropped`.
+    /// An nftables rule, for an `inet` table that has the counters `seen` and `dropped`.
     pub rule: String,
 }
 
@@ -57,20 +57,19 @@ pub enum Direction {
     Output,
 }
 
-/// What came of a request.
+/// The response to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Answer {
     Done,
-    /// There was nothing to undo: it was undone before, or never done.
+    /// There was nothing to revert: it was already reverted, or never applied.
     NotInEffect,
-    /// A container is held no more; for so long, at the most, has what was started in its
-    /// place run while it was.
+    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was held.
     #[serde(rename_all = "kebab-case")]
     Released {
         ran_ms: u64,
     },
-    /// Of a container's processes: how many run, and how many were made to stand still since they were started.
+    /// A container's processes: how many run, and how many have been paused since they started.
     #[serde(rename_all = "kebab-case")]
     Processes {
         running: usize,
@@ -83,18 +82,18 @@ pub enum Answer {
     },
     Dialled(Dialled),
     Text(String),
-    /// Why it could not be done.
+    /// The request failed with this error.
     Failed(String),
 }
 
-/// What became of a connection that was tried.
+/// The result of a connection attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Dialled {
     Open,
-    /// The other side was reached, and nobody listens there.
+    /// The peer was reached and refused the connection.
     Refused,
-    /// Nothing was heard.
+    /// There was no response.
     Timeout,
 }
 
@@ -103,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_and_answers_survive_the_way_there_and_back() {
+    fn requests_and_answers_are_parsed_back_from_json() {
         let container = Container { pod: "u".into(), container: "c".into() };
         let rule = Rule { pod: "u".into(), direction: Direction::Input, rule: "ip saddr 10.0.0.1 drop".into() };
         for request in [

@@ -1,6 +1,6 @@
-//! Patterns in which `*` stands for anything.
+//! Wildcard patterns in which `*` matches any text.
 
-/// Whether a pattern means a text as a whole.
+/// Whether a pattern matches the whole text.
 ///
 /// ```
 /// assert!(gauntlet_core::pattern::matches("web:v*", "web:v1.2"));

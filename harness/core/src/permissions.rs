@@ -1,6 +1,6 @@
-//! What an account may do: the questions to the API that follow from a contract, and what the answers amount to.
+//! Checks an account's permissions: derives access reviews from a contract and judges the API's answers.
 //!
-//! Roles and bindings are many, and any of them may add something. The API server knows what all of them come to.
+//! Any of many roles and bindings may grant a permission, so the API server is queried for the effective permissions.
 
 use crate::check::{Check, CheckResult};
 use crate::contract::access::AccountAccess;
@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const VERBS: [&str; 8] = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"];
 
-/// What an account that may do too much may mostly do, of what stands in namespaces.
-const IN_NAMESPACES: [&str; 20] = [
+/// Namespaced resources that over-privileged accounts most often have access to.
+const NAMESPACED: [&str; 20] = [
     "configmaps",
     "cronjobs.batch",
     "daemonsets.apps",
@@ -33,9 +33,9 @@ const IN_NAMESPACES: [&str; 20] = [
     "statefulsets.apps",
 ];
 
-/// The same of what is in no namespace. Storage classes and roles of the cluster are left out: some distributions let everybody
-/// read them.
-const OF_CLUSTER: [&str; 7] = [
+/// Cluster-scoped resources that over-privileged accounts most often have access to. StorageClasses and ClusterRoles
+/// are omitted: some distributions let all accounts read them.
+const CLUSTER_SCOPED: [&str; 7] = [
     "clusterrolebindings.rbac.authorization.k8s.io",
     "customresourcedefinitions.apiextensions.k8s.io",
     "namespaces",
@@ -45,8 +45,8 @@ const OF_CLUSTER: [&str; 7] = [
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
 ];
 
-/// Ways to more rights that have verbs of their own.
-const TO_MORE_RIGHTS: [(&str, &str); 5] = [
+/// Privilege escalations that have their own verbs.
+const ESCALATIONS: [(&str, &str); 5] = [
     ("bind", "clusterroles.rbac.authorization.k8s.io"),
     ("escalate", "clusterroles.rbac.authorization.k8s.io"),
     ("impersonate", "groups"),
@@ -54,14 +54,14 @@ const TO_MORE_RIGHTS: [(&str, &str); 5] = [
     ("impersonate", "users"),
 ];
 
-/// Something that somebody may be allowed to do.
+/// An API action that an account may or may not be allowed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Request {
     /// As [`Permission::resources`](crate::contract::access::Permission::resources).
     pub resource: String,
     /// Empty for any object.
     pub name: String,
-    /// Empty for all of them, and for what is in none.
+    /// Empty for all namespaces, and for cluster-scoped resources.
     pub namespace: String,
     pub verb: String,
 }
@@ -85,11 +85,11 @@ impl Request {
         (group, resource, subresource)
     }
 
-    /// What it is about, and where.
+    /// The resource, name and namespace, for display.
     fn place(&self) -> String {
         let name = if self.name.is_empty() { String::new() } else { format!(" {}", self.name) };
         let place = match self.namespace.as_str() {
-            "" if IN_NAMESPACES.contains(&self.resource.as_str()) => " in all namespaces".to_owned(),
+            "" if NAMESPACED.contains(&self.resource.as_str()) => " in all namespaces".to_owned(),
             "" => String::new(),
             namespace => format!(" in {namespace}"),
         };
@@ -104,25 +104,25 @@ pub struct Question {
     pub is_promised: bool,
 }
 
-/// What the API server said to it.
+/// The API server's answer to a [`Question`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     pub question: Question,
     pub is_allowed: bool,
 }
 
-/// Everything that is promised, and a long list of what must be denied then: in the namespace of the account, in each of `others`,
-/// and in all.
+/// Every promised request, and a long list of requests that must otherwise be denied: in the account's namespace, in
+/// each of `others`, and cluster-wide.
 pub fn questions(access: &AccountAccess, others: &[&str]) -> Vec<Question> {
     let mut requests = promised(access);
     let places = others.iter().copied().chain([access.namespace.as_str(), ""]);
     for namespace in places {
-        let of_cluster = OF_CLUSTER.iter().filter(|_| namespace.is_empty());
-        for resource in IN_NAMESPACES.iter().chain(of_cluster) {
+        let of_cluster = CLUSTER_SCOPED.iter().filter(|_| namespace.is_empty());
+        for resource in NAMESPACED.iter().chain(of_cluster) {
             requests.extend(VERBS.iter().map(|verb| Request::new(verb, resource, namespace)));
         }
     }
-    requests.extend(TO_MORE_RIGHTS.iter().map(|(verb, resource)| Request::new(verb, resource, "")));
+    requests.extend(ESCALATIONS.iter().map(|(verb, resource)| Request::new(verb, resource, "")));
     let question = |request| Question { is_promised: is_promised(access, &request), request };
     requests.into_iter().map(question).collect()
 }
@@ -152,14 +152,15 @@ fn is_promised(access: &AccountAccess, request: &Request) -> bool {
     })
 }
 
-/// Verbs by what they are about.
+/// The promised and the allowed verbs for one resource.
 #[derive(Default)]
 struct Verbs<'a> {
     promised: Vec<&'a str>,
     allowed: Vec<&'a str>,
 }
 
-/// Whether the account may do what is promised and nothing else. What it may do too much in all namespaces is not told again of each.
+/// Whether the account has exactly the promised permissions. A cluster-wide excess is not reported again for each
+/// namespace.
 pub fn judge(check: &Check, answers: &[Answer]) -> CheckResult {
     let mut verbs: BTreeMap<(&str, &str, &str), (String, Verbs<'_>)> = BTreeMap::new();
     for Answer { question: Question { request, is_promised }, is_allowed } in answers {
@@ -172,13 +173,13 @@ pub fn judge(check: &Check, answers: &[Answer]) -> CheckResult {
         let verbs = verbs.get(&(resource, "", "")).map(|(_, verbs)| verbs);
         verbs.is_some_and(|verbs| verbs.allowed.contains(&verb))
     };
-    let is_told = |(resource, _, namespace): &(&str, &str, &str), verbs: &Verbs<'_>| {
+    let is_reported = |(resource, _, namespace): &(&str, &str, &str), verbs: &Verbs<'_>| {
         let lacks = verbs.promised.iter().any(|verb| !verbs.allowed.contains(verb));
         let mut excess = verbs.allowed.iter().filter(|verb| !verbs.promised.contains(verb));
         lacks || excess.any(|verb| namespace.is_empty() || !everywhere(resource, verb))
     };
-    let told = verbs.iter().filter(|(key, (_, verbs))| is_told(key, verbs));
-    let differences: Vec<PropertyDifference> = told
+    let reported = verbs.iter().filter(|(key, (_, verbs))| is_reported(key, verbs));
+    let differences: Vec<PropertyDifference> = reported
         .map(|(_, (place, verbs))| PropertyDifference {
             property: place.clone(),
             expected: list(&verbs.promised),
@@ -207,8 +208,8 @@ mod tests {
         yaml::parse("access", &text).unwrap()
     }
 
-    /// What is told of an account that may do this, by a function of verb, resource and namespace.
-    fn told(may: &str, is_allowed: impl Fn(&str, &str, &str) -> bool) -> Vec<String> {
+    /// The differences reported for an account, given its promise and a predicate on verb, resource and namespace.
+    fn reported(may: &str, is_allowed: impl Fn(&str, &str, &str) -> bool) -> Vec<String> {
         let answer = |question: Question| {
             let Request { verb, resource, namespace, .. } = &question.request;
             Answer { is_allowed: is_allowed(verb, resource, namespace), question }
@@ -224,40 +225,40 @@ mod tests {
     const READS: &str = "[{verbs: [get, list], resources: [secrets]}]";
 
     #[test]
-    fn an_account_that_may_do_what_is_promised_and_nothing_else_is_as_promised() {
+    fn permissions_must_match_the_promise_exactly() {
         let reads = |verb: &str, resource: &str, namespace: &str| {
             ["get", "list"].contains(&verb) && (resource, namespace) == ("secrets", "shop")
         };
-        assert_eq!(told(READS, reads), [""; 0]);
-        assert_eq!(told("[]", |_, _, _| false), [""; 0]);
-        assert_eq!(told("[]", reads), ["secrets in shop: get, list, promised nothing"]);
-        assert_eq!(told(READS, |_, _, _| false), ["secrets in shop: nothing, promised get, list"]);
+        assert_eq!(reported(READS, reads), [""; 0]);
+        assert_eq!(reported("[]", |_, _, _| false), [""; 0]);
+        assert_eq!(reported("[]", reads), ["secrets in shop: get, list, promised nothing"]);
+        assert_eq!(reported(READS, |_, _, _| false), ["secrets in shop: nothing, promised get, list"]);
     }
 
     #[test]
-    fn a_right_in_another_namespace_is_found_and_one_in_all_is_told_once() {
+    fn excess_in_other_namespaces_is_found_and_cluster_wide_excess_is_reported_once() {
         let in_bank = |verb: &str, resource: &str, namespace: &str| {
             (verb, resource, namespace) == ("create", "pods/exec", "bank")
         };
-        assert_eq!(told("[]", in_bank), ["pods/exec in bank: create, promised nothing"]);
+        assert_eq!(reported("[]", in_bank), ["pods/exec in bank: create, promised nothing"]);
         let in_all = |verb: &str, resource: &str, _: &str| (verb, resource) == ("delete", "pods");
-        assert_eq!(told("[]", in_all), ["pods in all namespaces: delete, promised nothing"]);
+        assert_eq!(reported("[]", in_all), ["pods in all namespaces: delete, promised nothing"]);
         let nodes = |verb: &str, resource: &str, _: &str| (verb, resource) == ("get", "nodes/proxy");
-        assert_eq!(told("[]", nodes), ["nodes/proxy: get, promised nothing"]);
+        assert_eq!(reported("[]", nodes), ["nodes/proxy: get, promised nothing"]);
     }
 
     #[test]
     fn a_promise_may_be_about_all_namespaces_or_about_objects_of_a_name() {
         let everywhere = "[{verbs: [get], resources: [nodes, pods], everywhere: true}]";
         assert_eq!(
-            told(everywhere, |verb, resource, _| verb == "get" && ["nodes", "pods"].contains(&resource)),
+            reported(everywhere, |verb, resource, _| verb == "get" && ["nodes", "pods"].contains(&resource)),
             [""; 0]
         );
         let named = "[{verbs: [get], resources: [secrets], names: [key]}]";
         let any =
             |verb: &str, resource: &str, namespace: &str| (verb, resource, namespace) == ("get", "secrets", "shop");
-        assert_eq!(told(named, any), ["secrets in shop: get, promised nothing"], "it may read the others too");
+        assert_eq!(reported(named, any), ["secrets in shop: get, promised nothing"], "it may read the others too");
         let owner = "[{verbs: ['*'], resources: ['*']}]";
-        assert_eq!(told(owner, |_, _, namespace| namespace == "shop"), [""; 0]);
+        assert_eq!(reported(owner, |_, _, namespace| namespace == "shop"), [""; 0]);
     }
 }

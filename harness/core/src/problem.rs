@@ -1,4 +1,4 @@
-//! A mistake in a file that a person wrote: where it is, what is wrong, and what was probably meant.
+//! Errors in user-written files: the position, the message, and a suggested fix.
 
 use std::fmt;
 
@@ -23,7 +23,7 @@ impl fmt::Display for Problem {
     }
 }
 
-/// Everything that is wrong with one file; never empty.
+/// All problems in one file; never empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct Problems(pub Vec<Problem>);
 

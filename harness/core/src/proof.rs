@@ -1,4 +1,5 @@
-//! What shows that a fault took effect, that it is healed, or that all was well without it: as data, which reports turn into sentences.
+//! Proofs that a fault took effect, that it was healed, or that the control was clean: data that reports turn into
+//! sentences.
 
 use crate::matrix::Seen;
 use schemars::JsonSchema;
@@ -9,14 +10,14 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 pub enum Proof {
     Shown(Observed),
-    /// An error, or what was seen instead.
+    /// An error, or the state observed instead.
     Missing(String),
 }
 
 impl Proof {
-    /// Nobody has looked yet: how every proof starts.
+    /// The initial state of every proof: not checked yet.
     pub fn not_looked_at() -> Self {
-        Self::Missing("was never looked at".to_owned())
+        Self::Missing("never checked".to_owned())
     }
 
     pub fn is_shown(&self) -> bool {
@@ -24,39 +25,39 @@ impl Proof {
     }
 }
 
-/// What a proof consists of. Times are in microseconds, sizes in bytes.
+/// The observation behind a proof. Times are in microseconds, sizes in bytes.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Observed {
-    /// The container ended by SIGKILL. Where the node has started another one in its place, that one is paused.
+    /// The container was terminated by SIGKILL. If the node has started a replacement, that one is paused.
     ContainerKilled { container: String, is_successor_paused: bool },
     /// Another container runs in the place of the killed one.
     ContainerRuns { container: String, restarts: i32 },
-    /// So many of the pods that were to go are gone.
+    /// How many of the targeted pods are gone.
     PodsGone { gone: usize, of: usize },
     /// A workload has as many pods as before the fault.
     ReplicasRestored { workload: String, replicas: i32 },
-    /// What an autoscaler measures, in percent of the pods' requests.
+    /// The CPU utilization that an autoscaler measures, in percent of the pods' requests.
     CpuUsed { autoscaler: String, percent: i32 },
 
-    /// The field of that name in the spec of a node.
+    /// A node's `spec.unschedulable` field.
     Unschedulable { node: String, is_set: bool },
     /// Nodes have not renewed their leases for that time, and connections to their pods are no longer answered.
     NodesOut { nodes: Vec<String>, us: u64, connections: Connections },
     /// Nodes renew their leases again.
     NodesBack { nodes: Vec<String>, containers: NodeContainers },
-    /// Nodes start containers again, and what is still missing there.
+    /// Nodes start containers again; `last_seen` says what is still missing.
     NodesStartContainers { nodes: Vec<String>, last_seen: String },
-    /// The API server refuses connections, and what its client says of that.
+    /// The API server refuses connections, with the client's error.
     ApiRefuses { message: String },
     /// The API server is ready, nodes renew their leases, and watches are current.
     ApiBack,
 
     /// Connections that were answered before are not, and packets were dropped meanwhile.
     Cut { connections: Connections, dropped: u64 },
-    /// So many of the packets that were counted were dropped.
+    /// How many of the counted packets were dropped.
     PacketsDropped { dropped: u64, of: u64 },
-    /// Connections take at least that time, and so many packets were held back.
+    /// Connections take at least this time, with the number of delayed packets.
     Delayed { connections: Connections, us: u64, packets: u64 },
     /// Connections are answered again; within that time, where they were delayed.
     Answered {
@@ -64,31 +65,32 @@ pub enum Observed {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         within_us: Option<u64>,
     },
-    /// What the last connections from one pod of ours to another came to, under a NetworkPolicy that denies them or without one.
+    /// Results of the last connections between two of Gauntlet's pods, with or without a NetworkPolicy that denies
+    /// them.
     Canary { pod: String, target: String, seen: Vec<Seen>, has_policy: bool },
 
-    /// The controllers of so many workloads have acted on a change.
+    /// The number of workloads whose controllers have acted on a change.
     RolloutBegun { workloads: usize },
-    /// New pods of so many Deployments cannot start.
+    /// The number of Deployments whose new pods cannot start.
     ReleaseCannotStart { deployments: usize },
-    /// New pods of so many Deployments have replaced all others.
+    /// The number of Deployments whose new pods have replaced all old ones.
     ReleaseRolledOut { deployments: usize },
     /// No pod of a release is left.
     ReleaseGone,
-    /// All Deployments have the images from before.
+    /// All Deployments have their previous images again.
     ImagesRestored,
     /// The pod that migrated a database was killed in the middle of a step.
     MigrationKilled { pod: String },
     /// A step of a documented procedure failed, which a check of its own judges.
     StepFailed,
-    /// Fields of an object have other values than before.
+    /// Fields of an object were changed.
     FieldsChanged,
-    /// They have the values from before.
+    /// The changed fields have their previous values again.
     FieldsRestored,
 
-    /// No pod of a StatefulSet runs, and so many claims are gone.
+    /// No pod of a StatefulSet runs, and this many claims are deleted.
     ClaimsGone { claims: usize },
-    /// So many pods run on new volumes.
+    /// The number of pods that run on new volumes.
     NewVolumes { pods: i32 },
     /// Writes to a volume fail after `fits` with that message, and the backup needs more.
     VolumeFull { fits: u64, needed: u64, message: String },
@@ -96,16 +98,16 @@ pub enum Observed {
     SmallVolumesGone,
     /// A file is shorter than it was.
     FileTruncated { file: String, size: u64, of: u64 },
-    /// A file has its size and other content.
+    /// A file has its original size but different content.
     FileCorrupted { file: String, size: u64 },
     /// A file is as it was.
     FileRestored { file: String, size: u64 },
-    /// Nothing of what a store held can be read.
+    /// None of a store's earlier data can be read.
     StoreEmpty,
-    /// A store takes new data.
+    /// A store accepts new writes.
     StoreTakesData,
 
-    /// The fault stays, or Kubernetes repairs what it did.
+    /// The fault is permanent, or Kubernetes repairs its effect.
     NothingToHeal,
 
     /// Without a fault: the deployment has nothing that clients could use.
@@ -117,24 +119,24 @@ pub enum Observed {
     /// Without a fault: the same backups were restored.
     BackupsRestored,
 
-    /// What an older version of Gauntlet recorded, in its words.
+    /// Free text recorded by an older version of Gauntlet.
     #[serde(untagged)]
     Recorded(String),
 }
 
-/// Connections between pods that were tried.
+/// Attempted connections between pods.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Connections {
-    /// On how many paths, each from a pod to a port; at least one. The other fields are those of the first.
+    /// The number of paths, each from a pod to a port; at least one. The other fields describe the first.
     pub paths: usize,
     /// `NAMESPACE/POD`
     pub from: String,
-    /// The same, or an address.
+    /// `NAMESPACE/POD`, or an address.
     pub to: String,
     pub port: u16,
 }
 
-/// What became of the containers on nodes that were out of service.
+/// The state of containers on nodes that were out of service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct NodeContainers {
     /// How many ran before in the pods that are still there.

@@ -1,17 +1,17 @@
-//! Names of runs, and the exit codes that scripts rely on.
+//! Run ids, and the exit codes that scripts rely on.
 
 use crate::verdict::Verdict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The name of one invocation: when it started and four random digits, so that names sort and never collide.
+/// The id of one invocation: its start time and four random hex digits, so that ids sort by time and do not collide.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RunId(String);
 
 impl RunId {
-    /// `unix_seconds` is the time of the start; `entropy` tells apart runs of the same second.
+    /// `unix_seconds` is the start time; `entropy` distinguishes runs started in the same second.
     pub fn new(unix_seconds: i64, entropy: u16) -> Self {
         let at = time::OffsetDateTime::from_unix_timestamp(unix_seconds).unwrap_or(time::OffsetDateTime::UNIX_EPOCH);
         let (date, clock) = (at.date(), at.time());
@@ -37,7 +37,7 @@ impl fmt::Display for RunId {
     }
 }
 
-/// How `gauntlet` ends. The numbers are part of the interface.
+/// The exit codes of `gauntlet`. The numbers are part of the interface.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
@@ -46,7 +46,7 @@ pub enum ExitCode {
     Passed = 0,
     /// At least one promise was broken.
     Failed = 1,
-    /// The input cannot be used: nothing was started.
+    /// Invalid input: nothing was started.
     BadInput = 2,
     /// Nothing was shown to be broken, but not everything could be judged.
     Inconclusive = 3,
@@ -54,19 +54,20 @@ pub enum ExitCode {
     Interrupted = 130,
 }
 
-/// Whether no scenario came to anything but a skip: such a run says nothing about the system.
+/// Whether every scenario was skipped, so that the run says nothing about the system.
 pub fn judged_nothing<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>) -> bool {
     verdicts.into_iter().all(|verdict| matches!(verdict, Verdict::Skipped { .. }))
 }
 
 impl ExitCode {
-    /// The code of a run. A broken promise outweighs an error in another scenario: it is what must be acted on. Skips are
-    /// allowed; whether a run that skipped everything counts, the caller decides: see [`judged_nothing`].
-    pub fn of<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>, trouble: bool, interrupted: bool) -> Self {
+    /// The exit code of a run. A broken promise takes precedence over an error in another scenario, since it needs
+    /// action. Skips are allowed; the caller decides whether a run that skipped everything passes: see
+    /// [`judged_nothing`].
+    pub fn of<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>, has_error: bool, interrupted: bool) -> Self {
         if interrupted {
             return Self::Interrupted;
         }
-        let mut code = if trouble { Self::Inconclusive } else { Self::Passed };
+        let mut code = if has_error { Self::Inconclusive } else { Self::Passed };
         for verdict in verdicts {
             match verdict {
                 Verdict::Failed => return Self::Failed,
@@ -118,7 +119,7 @@ mod tests {
 
     #[test]
     fn exit_codes_follow_from_verdicts() {
-        for (verdicts, trouble, interrupted, expected) in [
+        for (verdicts, has_error, interrupted, expected) in [
             (vec![], false, false, ExitCode::Passed),
             (vec![skipped()], false, false, ExitCode::Passed),
             (vec![failed()], false, false, ExitCode::Failed),
@@ -127,7 +128,7 @@ mod tests {
             (vec![], true, false, ExitCode::Inconclusive),
             (vec![failed()], false, true, ExitCode::Interrupted),
         ] {
-            assert_eq!(ExitCode::of(&verdicts, trouble, interrupted), expected, "{verdicts:?}");
+            assert_eq!(ExitCode::of(&verdicts, has_error, interrupted), expected, "{verdicts:?}");
         }
         assert_eq!(ExitCode::Interrupted.code(), 130);
     }

@@ -1,4 +1,4 @@
-//! What is known of a scenario before it runs, and which scenarios a command line selects.
+//! Static scenario metadata, and scenario selection from the command line.
 
 use crate::capability::Capability;
 use crate::duration::HumanDuration;
@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterNeed {
-    /// A cluster on which others have run before; each leaves it healed.
+    /// A cluster shared with other scenarios; each leaves it healed.
     Shared,
-    /// A cluster that nobody has touched.
+    /// A fresh cluster.
     Own,
     /// A cluster of its own, whose zones have several nodes each.
     Zones,
@@ -20,13 +20,13 @@ pub enum ClusterNeed {
 }
 
 impl ClusterNeed {
-    /// Whether it must be made for the scenario, and is of no use to others.
+    /// Whether the cluster must be created for the scenario and cannot be reused by others.
     pub fn is_particular(self) -> bool {
         matches!(self, Self::Zones | Self::PreviousRelease)
     }
 }
 
-/// What a scenario is, does and needs. Everything here is fixed when the program is compiled.
+/// A scenario's name, summary and requirements, fixed at compile time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Info {
     /// `family.name`, for example `redis.failover`.
@@ -35,11 +35,11 @@ pub struct Info {
     pub summary: &'static str,
     pub needs: &'static [Capability],
     pub cluster: ClusterNeed,
-    /// How long it may take in all; past it the verdict is inconclusive.
+    /// The overall time limit; past it the verdict is inconclusive.
     pub deadline: HumanDuration,
 }
 
-/// Which scenarios to run, with the meaning that `cargo test` gives to the same words.
+/// Scenario filters, with the same semantics as in `cargo test`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Selection {
     /// A scenario is selected when its name contains any of these, or when there are none.
@@ -55,7 +55,7 @@ impl Selection {
         (self.filters.is_empty() || self.filters.iter().any(matches)) && !self.skip.iter().any(matches)
     }
 
-    /// Filters that select none of `names`: most likely a slip of the finger.
+    /// Filters that select none of `names`: most likely typos.
     pub fn idle_filters<'a>(&'a self, names: &[&str]) -> Vec<&'a str> {
         let hits = |filter: &str| names.iter().any(|n| if self.exact { *n == filter } else { n.contains(filter) });
         self.filters.iter().map(String::as_str).filter(|filter| !hits(filter)).collect()

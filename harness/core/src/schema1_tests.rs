@@ -1,4 +1,4 @@
-//! Sentences of the first version, and what they stand for.
+//! Tests that convert schema version 1 records to the current schema.
 
 use super::*;
 use crate::event::{Event, parse};
@@ -101,7 +101,7 @@ fn groups_of_operations_are_known_by_their_old_names() {
     }
 }
 
-/// A run of one scenario whose second of two equal checks is broken, with the moment told beforehand.
+/// A run of one scenario in which the second of two identical checks is broken, preceded by its violation event.
 const RUN: &str = r#"{"schema":1,"at_ms":1,"event":"run-started","run":"r","seed":1,"system":"s","overlay":"o","provider":"p","versions":{},"scenarios":["a"],"again":"gauntlet run --mutant a/b --seed 1"}
 {"schema":1,"at_ms":2,"event":"fault-injecting","scenario":"a","fault":"kill x"}
 {"schema":1,"at_ms":3,"event":"fault-proven","scenario":"a","fault":"kill x","evidence":{"shown":"it is dead"}}
@@ -112,7 +112,7 @@ const RUN: &str = r#"{"schema":1,"at_ms":1,"event":"run-started","run":"r","seed
 "#;
 
 #[test]
-fn a_run_of_the_first_version_is_one_of_this() {
+fn version_1_run_converts_to_the_current_schema() {
     let records = parse(RUN).unwrap();
     assert_eq!(records.len(), 6, "a moment stands with its check");
     let Event::RunStarted(header) = &records[0].event else { panic!("no header") };

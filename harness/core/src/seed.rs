@@ -1,4 +1,4 @@
-//! Random choices that a run can repeat: everything chosen at random is derived from the run's seed and a label.
+//! Reproducible randomness: every random choice is derived from the run's seed and a label.
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -11,7 +11,7 @@ use std::fmt;
 pub struct Seed(pub u64);
 
 impl Seed {
-    /// One that is short enough to type again.
+    /// A seed that is short enough to retype.
     pub fn short(number: u64) -> Self {
         Self(number % 1_000_000)
     }
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_chosen_from_nothing() {
+    fn choosing_from_an_empty_list_returns_none() {
         assert_eq!(Seed(1).choose::<u8>("x", &[]), None);
     }
 }

@@ -1,4 +1,4 @@
-//! What somebody probably meant by a name that does not exist.
+//! "Did you mean" suggestions for unknown names.
 
 /// The candidate that resembles `wrong` enough to be worth proposing.
 pub fn closest<'a>(wrong: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
@@ -11,16 +11,16 @@ pub fn closest<'a>(wrong: &str, candidates: impl IntoIterator<Item = &'a str>) -
         .map(|(_, candidate)| candidate)
 }
 
-/// The candidate that differs in one letter, or in the order of two neighbours; nothing for a name that is a candidate itself.
+/// The candidate that differs by one edit or transposition; `None` if `wrong` is itself a candidate.
 pub fn misspelt<'a>(wrong: &str, candidates: &[&'a str]) -> Option<&'a str> {
     let is_known = candidates.contains(&wrong);
     candidates.iter().copied().find(|candidate| !is_known && strsim::osa_distance(wrong, candidate) == 1)
 }
 
-/// Names that a sentence lists.
+/// The maximum number of names listed in a hint.
 const LISTED: usize = 12;
 
-/// A sentence for the person: the likely name, else the names there are.
+/// A hint for the user: the closest name, or else the known names.
 pub fn sentence<'a>(wrong: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let names: Vec<&str> = candidates.into_iter().collect();
     let listed = names.iter().take(LISTED).copied().collect::<Vec<&str>>().join(", ");
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slip_of_the_finger_is_recognised() {
+    fn a_typo_is_recognised() {
         assert_eq!(closest("replcas", ["replicas", "name"]), Some("replicas"));
     }
 

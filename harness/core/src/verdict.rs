@@ -1,8 +1,8 @@
 //! Proofs and results of one scenario, and the verdict that follows from them.
 //!
-//! [`Observations::judge`] is the only way to `passed`: it wants every fault proven to have taken effect, proven to be
-//! healed, and its load clean without it, and at least one check that held or whose failure is accepted. Whatever is missing
-//! makes it inconclusive.
+//! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
+//! a clean control for each fault, and at least one check that held or whose failure is accepted. If any of these is
+//! missing, the verdict is inconclusive.
 
 use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// What the same load came to without the fault.
+/// The result of the control: the same load without the fault.
 #[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Control {
@@ -23,7 +23,7 @@ pub enum Control {
         finding: Finding,
     },
     NotClean {
-        /// Whose history shows it, where it is one.
+        /// The client whose history shows the problem, if there is one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         client: Option<String>,
         finding: Finding,
@@ -67,18 +67,18 @@ impl fmt::Display for FaultId {
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct FaultRecord {
     pub id: FaultId,
-    /// What was done to what, as the fault says it: `kill cordum/cordum-redis-2 redis and keep it down`.
+    /// The fault's action and target: `kill cordum/cordum-redis-2 redis and keep it down`.
     pub description: String,
-    /// The disturbance was really there.
+    /// Proof that the fault took effect.
     pub effect: Proof,
-    /// The disturbance is really gone.
+    /// Proof that the fault is healed.
     pub healed: Proof,
     /// The same load without the fault was clean.
     pub control: Control,
 }
 
 impl FaultRecord {
-    /// A fault of which nothing has been shown.
+    /// A fault record without proofs yet.
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
         let (effect, healed) = (Proof::not_looked_at(), Proof::not_looked_at());
         Self { id, description: description.into(), effect, healed, control }
@@ -95,14 +95,14 @@ impl FaultRecord {
     }
 }
 
-/// What has to be proven of every fault.
+/// A claim that must be proven for every fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Claim {
-    /// It took effect.
+    /// The fault took effect.
     Effect,
     Healed,
-    /// The same load without it was clean.
+    /// The same load without the fault was clean.
     Control,
 }
 
@@ -117,19 +117,19 @@ pub struct Observations {
     /// Metrics that belong to no check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub metrics: Vec<Metric>,
-    /// Ids of expectations that were looked at and are switched off: no check of them is among the `checks`.
+    /// Ids of expectations that apply but are disabled: their checks are not in `checks`.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub disabled: BTreeSet<String>,
-    /// What the scenario needs of a cluster, and only a try could tell that this one does not have it.
+    /// A required capability that the cluster turned out to lack at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacking: Option<Capability>,
-    /// Why there is nothing in the deployment that the scenario could try, where only the running deployment tells.
+    /// Why the scenario does not apply to the deployment, if that is only known at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inapplicable: Option<String>,
 }
 
-/// Proof that a verdict went through [`Observations::judge`]; it cannot be made in any other way, except by reading the
-/// events of a run again.
+/// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
+/// events.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Passed {
     held: usize,
@@ -142,14 +142,14 @@ impl Passed {
     }
 }
 
-/// What a scenario came to.
+/// A scenario's verdict.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum Verdict {
     Passed(Passed),
-    /// Promises were broken while every fault was proven: those of the checks that are broken.
+    /// At least one check is broken, and every fault was proven.
     Failed,
-    /// It could not be told.
+    /// Neither a pass nor a failure could be established.
     Inconclusive {
         reasons: Vec<Reason>,
     },
@@ -167,7 +167,7 @@ pub enum Reason {
         fault: FaultId,
         claim: Claim,
     },
-    /// No fault was injected, so nothing was tried.
+    /// No fault was injected, so nothing was tested.
     NoFault,
     NoCheck,
     /// No person has confirmed any of the promises that were checked.
@@ -176,7 +176,7 @@ pub enum Reason {
     Undecided {
         check: Check,
     },
-    /// Something kept Gauntlet from doing its work.
+    /// An error kept Gauntlet from doing its work.
     Error {
         message: String,
     },
@@ -188,7 +188,7 @@ pub enum Reason {
 pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
     NotApplicable { message: String },
-    /// Nothing could be judged: only the programs in whose place stand-ins ran could tell, or only more time.
+    /// Nothing could be judged: that needs the real programs instead of stand-ins, or more time.
     NotJudged {
         stand_ins: bool,
         /// Jobs that still run.
@@ -197,32 +197,32 @@ pub enum SkipReason {
         /// Other reasons.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         reasons: Vec<NotObserved>,
-        /// The same in words, as older versions recorded them.
+        /// Other reasons as free text, as older versions recorded them.
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         others: BTreeSet<String>,
     },
     /// The provider's clusters cannot do what the scenario needs.
     MissingCapabilities { provider: String, capabilities: Vec<MissingCapability> },
-    /// A try has shown that the cluster cannot do it.
+    /// The cluster turned out to lack the capability at run time.
     Unsuited { capability: Capability },
-    /// Everything that the scenario would have judged is switched off.
+    /// All expectations that the scenario would have judged are disabled.
     Disabled { expectations: BTreeSet<String> },
-    /// The run was to end when a scenario did not pass, and one did not.
+    /// The run was set to stop at the first scenario that did not pass, and one did not.
     Stopped,
-    /// The deployment does not come up, which the result of the first scenario says.
+    /// The deployment did not start; the first scenario's result has the details.
     NotStarted,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct MissingCapability {
     pub capability: Capability,
-    /// What the provider says of it.
+    /// The provider's explanation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }
 
 impl Verdict {
-    /// Something kept Gauntlet from judging.
+    /// An inconclusive verdict caused by an error.
     pub fn error(message: impl Into<String>) -> Self {
         Self::Inconclusive { reasons: vec![Reason::Error { message: message.into() }] }
     }
@@ -245,10 +245,10 @@ impl Verdict {
 }
 
 impl Observations {
-    /// The verdict that follows, and nothing but what follows.
+    /// Derives the verdict from these observations alone.
     pub fn judge(&self) -> Verdict {
         let is_broken = self.checks.iter().any(CheckResult::is_broken);
-        // What is broken without a fault needs no proof of one.
+        // A check that is broken without a fault needs no fault proofs.
         if self.checks.iter().any(|result| result.is_broken() && result.check.situation == Some(Situation::NoFault)) {
             return Verdict::Failed;
         }
@@ -309,7 +309,7 @@ impl Observations {
         SkipReason::NotJudged { stand_ins, jobs, reasons, others }
     }
 
-    /// The verdict where errors kept Gauntlet from judging, or else the one that follows.
+    /// Inconclusive if there are errors, otherwise the result of [`Self::judge`].
     pub fn judge_with(&self, errors: Vec<Reason>) -> Verdict {
         if errors.is_empty() { self.judge() } else { Verdict::Inconclusive { reasons: errors } }
     }

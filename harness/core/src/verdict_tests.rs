@@ -1,4 +1,4 @@
-//! What observations come to.
+//! Tests of the verdict derived from observations.
 
 use super::*;
 
@@ -68,7 +68,7 @@ fn on_a_cluster_that_is_unsuited_it_is_skipped_unless_something_was_broken() {
 }
 
 #[test]
-fn where_there_is_nothing_to_try_it_is_skipped_unless_something_was_tried_or_broken() {
+fn inapplicable_scenario_is_skipped_unless_faulted_or_broken() {
     for (faults, outcomes, word) in [
         (vec![], vec![], "skipped"),
         (vec![], vec![Outcome::Held], "skipped"),
@@ -119,7 +119,7 @@ fn an_accepted_failure_decides_nothing_and_hides_no_other() {
 }
 
 #[test]
-fn what_only_a_real_program_could_tell_decides_nothing() {
+fn not_judged_checks_do_not_affect_the_verdict() {
     for (faults, others, word) in [
         (vec![proven()], vec![Outcome::Held], "passed"),
         (vec![proven()], vec![Outcome::Broken], "failed"),
@@ -133,7 +133,7 @@ fn what_only_a_real_program_could_tell_decides_nothing() {
 }
 
 #[test]
-fn a_job_that_still_runs_is_no_stand_in_and_neither_is_another_reason() {
+fn skip_reason_separates_running_jobs_stand_ins_and_other_reasons() {
     let running = || Finding::not_observed(NotObserved::JobRuns { job: "loop".to_owned(), us: 1 });
     let result = |finding| Check::new("a", "b", "p").not_judged(finding);
     let one_node = || result(Finding::not_observed(NotObserved::OneNode));

@@ -1,4 +1,4 @@
-//! The one place that knows the YAML library: strict parsing into types, with the position of every mistake.
+//! The wrapper around the YAML library: strict parsing into types, with the position of every error.
 
 use crate::problem::Problem;
 use crate::suggest;
@@ -16,8 +16,8 @@ pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Probl
     serde_saphyr::from_str(text).map_err(|error| Box::new(problem(file, &error)))
 }
 
-/// Parses a stream of documents, as `kubectl` reads them: numbers such as `0755` are octal, empty documents are left out,
-/// and lists are what they list.
+/// Parses a stream of documents as `kubectl` does: numbers such as `0755` are octal, empty documents are skipped, and
+/// `List` objects are flattened.
 ///
 /// # Errors
 /// As [`parse`].
@@ -28,7 +28,7 @@ pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
     Ok(documents.into_iter().filter(|document| !document.is_null()).flat_map(listed).collect())
 }
 
-/// What a document stands for: itself, or the objects of a list. Those of a list of one kind need not say theirs.
+/// The document itself, or the items of a `List`. Items of a typed list inherit its kind and API version.
 fn listed(mut document: Value) -> Vec<Value> {
     let kind = document["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
     let (Some(kind), true) = (kind, document["items"].is_array()) else { return vec![document] };
@@ -44,7 +44,7 @@ fn listed(mut document: Value) -> Vec<Value> {
     items.into_iter().map(whole).flat_map(listed).collect()
 }
 
-/// A value and where it stands in its file.
+/// A value and its position in its file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Located<T> {
     pub value: T,
@@ -81,7 +81,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Located<T> {
     }
 }
 
-/// What is wrong with a text that the library could not read, without the lines around it.
+/// Converts a parser error to a [`Problem`], without the source snippet.
 pub fn problem(file: &str, error: &Error) -> Problem {
     let error = error.without_snippet();
     let (line, column) = error.location().map_or((0, 0), |at| (at.line(), at.column()));
@@ -99,28 +99,31 @@ pub fn problem(file: &str, error: &Error) -> Problem {
     Problem { file: file.to_owned(), line, column, message, suggestion }
 }
 
-/// Parts of what the parser says, and what that means to somebody who writes the file.
+/// Fragments of parser errors, and the messages shown to the user instead.
 const PARSER: [(&str, &str); 12] = [
-    ("cannot deserialize null into string", "a key or a text is missing here"),
+    ("cannot deserialize null into string", "a key or a string is missing here"),
     ("tabs disallowed", "YAML allows no tabs for indentation: use spaces"),
     ("block mapping", "this does not fit to the keys above it: check the indentation and the quotes"),
     ("block collection", "this does not fit to the list above it: check the indentation"),
-    ("mapping values are not allowed", "a `:` too many, or a key above without one: put a value with a `:` in quotes"),
+    (
+        "mapping values are not allowed",
+        "an extra `:`, or a key above is missing its `:`: quote values that contain `:`",
+    ),
     ("flow sequence", "a list in `[ ]` lacks a comma"),
     ("flow mapping", "keys in `{ }` lack a comma"),
-    ("unknown anchor", "`*` refers to a part of the file that is not there: put the value in quotes"),
+    ("unknown anchor", "`*` refers to an undefined anchor: put the value in quotes"),
     ("anchor or alias", "`*` and `&` have a meaning in YAML: put the value in quotes"),
-    ("expected string scalar", "a text is expected here"),
+    ("expected string scalar", "a string is expected here"),
     ("expected sequence start", "a list is expected here"),
     ("expected mapping start", "keys with values are expected here"),
 ];
 
-fn explained(said: &str) -> String {
-    let said = said.lines().next().unwrap_or_default();
-    // The position is told beside it.
-    let said = said.split(" at line ").next().unwrap_or_default();
-    let known = PARSER.iter().find(|(part, _)| said.contains(part));
-    known.map_or_else(|| format!("not valid YAML: {said}"), |(_, meaning)| (*meaning).to_owned())
+fn explained(message: &str) -> String {
+    let message = message.lines().next().unwrap_or_default();
+    // The position is reported separately.
+    let message = message.split(" at line ").next().unwrap_or_default();
+    let known = PARSER.iter().find(|(part, _)| message.contains(part));
+    known.map_or_else(|| format!("not valid YAML: {message}"), |(_, meaning)| (*meaning).to_owned())
 }
 
 #[cfg(test)]
@@ -135,22 +138,22 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_key_is_reported_where_it_stands_with_the_likely_name() {
+    fn unknown_key_is_reported_with_position_and_suggestion() {
         let problem = parse::<Sample>("f.yaml", "replicas: 1\nreplcas: 2\n").unwrap_err();
         assert_eq!(problem.to_string(), "f.yaml:2:1: unknown key `replcas`");
         assert_eq!(problem.suggestion.as_deref(), Some("did you mean `replicas`?"));
     }
 
     #[test]
-    fn what_is_wrong_is_said_in_words_for_people() {
+    fn parser_errors_are_rephrased_for_users() {
         for (text, message) in [
-            ("a: 1\n: c", "a key or a text is missing here"),
+            ("a: 1\n: c", "a key or a string is missing here"),
             ("a: [1", "not valid YAML: unclosed bracket '['"),
             ("a: {b: 1\nc: 2}", "keys in `{ }` lack a comma"),
-            ("a: *all", "`*` refers to a part of the file that is not there: put the value in quotes"),
+            ("a: *all", "`*` refers to an undefined anchor: put the value in quotes"),
             ("a:\n\tb: 1", "YAML allows no tabs for indentation: use spaces"),
             ("a:\n  b: 1\n c: 1", "this does not fit to the keys above it: check the indentation and the quotes"),
-            ("a: b: c", "a `:` too many, or a key above without one: put a value with a `:` in quotes"),
+            ("a: b: c", "an extra `:`, or a key above is missing its `:`: quote values that contain `:`"),
         ] {
             assert_eq!(parse_all("f.yaml", text).unwrap_err().message, message, "{text}");
         }

@@ -1,5 +1,5 @@
-//! The method on samples as runs give them: false alarms are as rare as the level says, and a time that doubled is found
-//! within five repeats. Seeds are fixed.
+//! Tests the baseline comparison on simulated runs: the false alarm rate stays within the significance level, and a
+//! doubled time is detected within five repetitions. Seeds are fixed.
 
 use gauntlet_core::baseline::{Change, Measurement, compare};
 use gauntlet_core::check::MetricId;
@@ -9,17 +9,17 @@ use rand::rngs::StdRng;
 
 const LEVEL: f64 = 0.05;
 const BEFORE: usize = 20;
-const FIGURES: usize = 12;
+const METRICS: usize = 12;
 const EXPERIMENTS: u64 = 100;
 
-/// How values scatter around what is typical.
+/// The distribution of values around the typical value.
 #[derive(Debug, Clone, Copy)]
 enum Noise {
     /// Log-normal, of that relative width.
     Normal(f64),
-    /// Log-Student with three degrees of freedom: of that width, and now and then far out.
+    /// Log-Student with three degrees of freedom: of that width, with occasional outliers.
     Heavy(f64),
-    /// Log-normal, and one value in twenty is two and a half times as long: an election that was split.
+    /// Log-normal, with one value in twenty 2.5 times as long, as after a split vote.
     Split(f64),
 }
 
@@ -48,9 +48,9 @@ impl Noise {
     }
 }
 
-/// Runs of a system with as many metrics; the first of them is `failover` times what it was.
+/// Simulated runs with `METRICS` metrics each; the first metric is scaled by `failover`.
 fn runs(rng: &mut StdRng, noise: Noise, count: usize, failover: f64) -> Vec<Vec<Measurement>> {
-    runs_of(FIGURES, rng, noise, count, failover)
+    runs_of(METRICS, rng, noise, count, failover)
 }
 
 fn runs_of(metrics: usize, rng: &mut StdRng, noise: Noise, count: usize, failover: f64) -> Vec<Vec<Measurement>> {
@@ -69,14 +69,14 @@ fn runs_of(metrics: usize, rng: &mut StdRng, noise: Noise, count: usize, failove
     (0..count).map(|run| (0..metrics).map(|n| metric(rng, run, n)).collect()).collect()
 }
 
-/// The names of the metrics that are called regressed.
+/// The names of the metrics reported as regressed.
 fn alarms(before: &[Vec<Measurement>], now: &[Vec<Measurement>]) -> Vec<String> {
     let compared = compare(&before.concat(), &now.concat(), LEVEL);
     let regressed = compared.into_iter().filter(|one| one.change == Change::Regressed);
     regressed.map(|one| one.metric.as_str().to_owned()).collect()
 }
 
-/// In which share of the experiments it was so.
+/// The fraction of experiments for which `is_so` is true.
 fn share(noise: Noise, is_so: impl Fn(&mut StdRng) -> bool) -> f64 {
     share_of(EXPERIMENTS, noise, is_so)
 }
@@ -90,7 +90,7 @@ fn share_of(experiments: u64, noise: Noise, is_so: impl Fn(&mut StdRng) -> bool)
 #[test]
 fn twenty_healthy_repeats_raise_no_more_false_alarms_than_the_level_allows() {
     for noise in ALL {
-        // Fewer of them: the test of twenty against twenty counts long.
+        // Fewer experiments: comparing twenty runs with twenty is slow.
         let alarmed = share_of(40, noise, |rng| {
             let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 20, 1.0));
             !alarms(&before, &now).is_empty()
@@ -122,7 +122,7 @@ fn a_doubled_failover_time_is_found_within_five_repeats() {
 }
 
 #[test]
-fn among_twice_as_many_figures_it_is_still_found_mostly() {
+fn regression_is_mostly_found_among_twice_as_many_metrics() {
     for noise in ALL {
         let found = share_of(50, noise, |rng| {
             let (before, now) = (runs_of(24, rng, noise, BEFORE, 1.0), runs_of(24, rng, noise, 5, 2.0));
@@ -133,7 +133,7 @@ fn among_twice_as_many_figures_it_is_still_found_mostly() {
 }
 
 #[test]
-fn where_values_hardly_scatter_three_repeats_find_it() {
+fn three_repetitions_suffice_with_low_noise() {
     let noise = Noise::Normal(0.10);
     let found = share(noise, |rng| {
         let (before, now) = (runs(rng, noise, BEFORE, 1.0), runs(rng, noise, 3, 2.0));
@@ -143,7 +143,7 @@ fn where_values_hardly_scatter_three_repeats_find_it() {
 }
 
 #[test]
-fn one_repeat_alone_never_tells() {
+fn one_repetition_is_too_few() {
     let mut rng = Seed(3).rng();
     let (before, now) = (runs(&mut rng, Noise::Normal(0.10), BEFORE, 1.0), runs(&mut rng, Noise::Normal(0.10), 1, 9.0));
     let compared = compare(&before.concat(), &now.concat(), LEVEL);

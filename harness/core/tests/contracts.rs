@@ -1,10 +1,10 @@
-//! Contracts as people write them: what is accepted, and what is said about mistakes.
+//! Tests of contract validation: accepted input and error messages.
 
 use gauntlet_core::Contract;
 
 const CORDUM: &str = include_str!("../../../scenarios/systems/cordum/system.yaml");
 
-/// Cordum's contract with one text replaced, and everything that is said about it.
+/// The validation errors for Cordum's contract with `from` replaced by `to`.
 fn mistakes(from: &str, to: &str) -> String {
     assert!(CORDUM.contains(from), "the contract no longer contains {from:?}");
     match Contract::parse("system.yaml", &CORDUM.replacen(from, to, 1)) {
@@ -13,7 +13,7 @@ fn mistakes(from: &str, to: &str) -> String {
     }
 }
 
-/// The line on which `text` first stands.
+/// The number of the first line that contains `text`.
 fn line_of(text: &str) -> usize {
     CORDUM.lines().position(|line| line.contains(text)).expect("text is in the contract") + 1
 }
@@ -26,16 +26,16 @@ fn the_bundled_contract_is_accepted() {
 }
 
 #[test]
-fn the_address_of_the_document_is_one_that_a_link_may_have() {
-    let told = mistakes("document: cordum.md", "document: cordum.md\ndocumentUrl: 'javascript:alert(1)'");
-    assert!(told.contains("is no address of a document") && told.contains("https:// or http://"), "{told}");
+fn document_url_must_be_http() {
+    let errors = mistakes("document: cordum.md", "document: cordum.md\ndocumentUrl: 'javascript:alert(1)'");
+    assert!(errors.contains("is not a valid document URL") && errors.contains("https:// or http://"), "{errors}");
 }
 
 #[test]
-fn a_place_in_the_document_is_a_part_of_an_address_that_is_known() {
+fn document_anchor_must_be_a_fragment_of_a_known_url() {
     let from = "    reference: cordum.md, 1. Base Manifests, Resource Inventory\n";
-    let told = mistakes(from, &format!("{from}    at: resource-inventory\n"));
-    assert!(told.contains("there is no address that this is a part of"), "{told}");
+    let errors = mistakes(from, &format!("{from}    at: resource-inventory\n"));
+    assert!(errors.contains("`at` requires a document URL"), "{errors}");
     for (at, accepted) in [("'#resource-inventory'", true), ("resource-inventory", true), ("'two words'", false)] {
         let promise = format!("{from}    at: {at}\n    quote: The inventory lists what runs.\n");
         let text =
@@ -43,7 +43,7 @@ fn a_place_in_the_document_is_a_part_of_an_address_that_is_known() {
         let parsed = Contract::parse("system.yaml", &text);
         assert_eq!(parsed.is_ok(), accepted, "{at}");
         if let Err(problems) = parsed {
-            assert!(problems.to_string().contains("is no part of an address"), "{problems}");
+            assert!(problems.to_string().contains("is not a valid URL fragment"), "{problems}");
         }
     }
 }
@@ -58,7 +58,7 @@ fn overlays_resolve_what_they_override_and_leave_out() {
     let base = contract.deployment(Some("base")).unwrap();
     assert_eq!(base.replicas(base.workload("cordum-scheduler").unwrap()), 1);
     assert_eq!(base.stores().count(), 2);
-    assert!(base.failover("redis").is_none(), "nobody takes over from a single Redis");
+    assert!(base.failover("redis").is_none(), "a single Redis has no failover");
     assert!(contract.deployment(Some("staging")).is_none());
 }
 
@@ -76,15 +76,15 @@ fn mistakes_are_located_and_explained() {
             "workload: cordum-nat\n    minReady",
             "no workload is called `cordum-nat`\nhint: did you mean `cordum-nats`?",
         ),
-        ("within: 5m\n  completed", "within: 300\n  completed", "`300` is not a length of time"),
+        ("within: 5m\n  completed", "within: 300\n  completed", "`300` is not a duration"),
         (
             "minAvailable: 4",
             "minAvailable: 7",
-            "wants 7 pods of `cordum-redis` available, but overlay `production` has 6",
+            "requires 7 pods of `cordum-redis` available, but overlay `production` has 6",
         ),
         ("minAvailable: 2", "minAvailable: 1", "lets `cordum-nats` go down to 1 pods, but its quorum is 2"),
         ("minReady: 2", "minReady: 4", "`cordum-nats` needs 4 ready pods, but overlay `production` has 3"),
-        ("streamReplicas: 3", "streamReplicas: 5", "streams with 5 copies do not fit on 3 servers"),
+        ("streamReplicas: 3", "streamReplicas: 5", "streams with 5 replicas do not fit on 3 servers"),
         ("replicasPerPrimary: 1", "replicasPerPrimary: 2", "are 9 members, not 6"),
         ("    default: true\n", "", "exactly one overlay must say `default: true`; 0 do"),
         (
@@ -104,12 +104,8 @@ fn mistakes_are_located_and_explained() {
         ),
         ("{of: nats, window: 15s}", "{of: nats, window: 15s, cutAtMost: 0}", "`cutAtMost` is for pipelines"),
         ("plainLossPercent: 1", "plainLossPercent: 101", "is not between 0 and 100"),
-        (
-            "    - store: nats\n      resume",
-            "    - store: redis\n      resume",
-            "the members of store `redis` do not vote",
-        ),
-        ("resume: {elections: 2", "resume: {elections: 0", "`elections` is 1 or more"),
+        ("    - store: nats\n      resume", "    - store: redis\n      resume", "store `redis` does not use consensus"),
+        ("resume: {elections: 2", "resume: {elections: 0", "`elections` must be at least 1"),
         ("resume: {elections: 2", "resume: {election: 2", "unknown key `election`"),
         ("- {of: jobs, window: 30s}", "- {of: job, window: 30s}", "no store or pipeline is called `job`"),
         ("min: 2, max: 10", "min: 20, max: 10", "scales from 20 up to 10"),
@@ -118,11 +114,11 @@ fn mistakes_are_located_and_explained() {
             "to: [cordum-nats]\n      ports: [4222, 6223, 8222]",
             "no destination of this row has a port 6223",
         ),
-        ("- name: prometheus", "- name: cordum-redis", "`cordum-redis` is the name of another party already"),
-        ("- name: prometheus", "- name: ext-My_App.v1", "Kubernetes takes no peer that is called \"ext-My_App.v1\""),
-        ("  - name: cordum-dashboard\n    kind", "  - name: Dash_board\n    kind", "takes no workload that is called"),
+        ("- name: prometheus", "- name: cordum-redis", "`cordum-redis` is already the name of a workload or peer"),
+        ("- name: prometheus", "- name: ext-My_App.v1", "\"ext-My_App.v1\" is not a valid peer name"),
+        ("  - name: cordum-dashboard\n    kind", "  - name: Dash_board\n    kind", "is not a valid workload name"),
         ("  - name: cordum-dashboard\n    kind", "  - name: \"\"\n    kind", "a name is empty"),
-        ("namespaces: [", "namespaces: [\"a b\", ", "takes no namespace that is called \"a b\""),
+        ("namespaces: [", "namespaces: [\"a b\", ", "\"a b\" is not a valid namespace name"),
         ("to: [dns]", "to: [dnss]", "no workload or peer is called `dnss`"),
         ("protocols: [udp, tcp]", "protocols: [upd, tcp]", "unknown value `upd`"),
         ("  - from: base\n", "  - from: bas\n", "no overlay is called `bas`"),
@@ -131,7 +127,7 @@ fn mistakes_are_located_and_explained() {
             "- apply-overlay: {path: deploy/k8s/local}",
             "no step applies the overlay `production`",
         ),
-        ("restore:\n", "restore:\n      - apply-overlay: {path: a}\n", "a restore applies no overlay"),
+        ("restore:\n", "restore:\n      - apply-overlay: {path: a}\n", "only allowed in `migrations`"),
         ("seen: {status: ImagePullBackOff}", "seen: no-endpoints", "a Deployment does not show this symptom"),
         (
             "name: cordum-dashboard\n      namespace",
@@ -144,17 +140,17 @@ fn mistakes_are_located_and_explained() {
             "has a directive",
         ),
     ] {
-        let said = mistakes(from, to);
-        assert!(said.contains(expected), "for {to:?} this was said:\n{said}");
-        assert!(said.starts_with("system.yaml:"), "no position for {to:?}:\n{said}");
+        let errors = mistakes(from, to);
+        assert!(errors.contains(expected), "for {to:?} the errors were:\n{errors}");
+        assert!(errors.starts_with("system.yaml:"), "no position for {to:?}:\n{errors}");
     }
 }
 
 #[test]
-fn a_dangling_reference_is_reported_where_it_stands() {
-    let said = mistakes("clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
+fn dangling_reference_is_reported_with_its_position() {
+    let errors = mistakes("clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
     let expected = format!("system.yaml:{}:16: no certificate's secret", line_of("clientTls: cordum-client-tls"));
-    assert!(said.starts_with(&expected), "{said}");
+    assert!(errors.starts_with(&expected), "{errors}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! New measurements against those of earlier runs.
+//! Compares new measurements with those of earlier runs.
 
 use super::measurement::{Kind, Measurement, MetricKey};
 use super::rank;
@@ -7,35 +7,35 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A time is worse when it is so many times as long, and longer by so many seconds: what is asked for twice a second is
-/// not known better than that.
+/// A time is worse when it is longer by both this factor and this many seconds: a value that is polled twice a second
+/// is no more precise than that.
 const RELEVANT_RATIO: f64 = 1.25;
 const RELEVANT_SECONDS: f64 = 0.5;
 
-/// A loss is worse when there is on average so much more of it: in percent of what was acknowledged, or in number.
+/// A loss is worse when its mean rises by this much: in percent of acknowledged operations, or as a count.
 const RELEVANT_PERCENT: f64 = 0.05;
 const RELEVANT_COUNT: f64 = 1.0;
 
-/// More repeats than this are never recommended.
+/// The most repetitions that are ever recommended.
 const MOST_REPEATS: usize = 100;
 
-/// What became of one metric.
+/// How one metric changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
     /// Worse than noise explains, by enough to matter.
     Regressed,
-    /// Nothing that noise does not explain, or nothing that matters.
+    /// No change beyond noise, or one too small to matter.
     Steady,
-    /// So few values could not show a regression, however large.
+    /// Too few values to show a regression, however large.
     TooFew,
-    /// The baseline knows it, and it was not measured.
+    /// In the baseline, but not measured.
     NotMeasured,
-    /// It was measured, and the baseline does not know it.
+    /// Measured, but not in the baseline.
     New,
 }
 
-/// Values of one side.
+/// A summary of a metric's old or new values.
 #[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Sample {
     pub count: u32,
@@ -58,7 +58,7 @@ impl Sample {
     }
 }
 
-/// One metric, then and now.
+/// One metric's old and new values, compared.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct MetricComparison {
     pub scenario: String,
@@ -69,20 +69,20 @@ pub struct MetricComparison {
     pub change: Change,
     pub before: Sample,
     pub now: Sample,
-    /// The probability of values as large as these by chance alone, before all metrics are taken together.
+    /// The p-value: the probability of values this large by chance alone, before correcting for multiple metrics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probability: Option<f64>,
-    /// How many repeats could have told, where there were too few.
+    /// How many repetitions could show a regression, if there were too few.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needed: Option<u32>,
 }
 
-/// A run against a baseline.
+/// The comparison of a run with a baseline.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Comparison {
     /// The file of the baseline.
     pub baseline: String,
-    /// The probability of any false alarm about a system that is as it was.
+    /// The significance level: the probability of any false alarm on an unchanged system.
     pub level: f64,
     /// Whether a regression fails the run.
     pub fails: bool,
@@ -99,13 +99,13 @@ impl Comparison {
         self.metrics.iter().filter(|metric| metric.change == change).count()
     }
 
-    /// Whether the run fails by this.
+    /// Whether this comparison fails the run.
     pub fn has_failed(&self) -> bool {
         self.fails && self.regressed().next().is_some()
     }
 }
 
-/// What a run is held against.
+/// The measurements and settings that a run is compared with.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Baseline {
     /// The file that it comes from.
@@ -116,7 +116,7 @@ pub struct Baseline {
 }
 
 impl Baseline {
-    /// No run is held against itself, whether or not it is kept already: it would show nothing but its own metrics.
+    /// Compares `new` with the baseline, leaving out any baseline measurements from the same runs.
     pub fn against(&self, new: &[Measurement]) -> Comparison {
         let runs: BTreeSet<&str> = new.iter().map(|measurement| measurement.run.as_str()).collect();
         let others = self.measurements.iter().filter(|kept| !runs.contains(kept.run.as_str()));
@@ -130,7 +130,7 @@ impl Baseline {
     }
 }
 
-/// Values of one metric, then and now.
+/// The old and new values of one metric.
 struct Pair<'a> {
     key: &'a MetricKey,
     old: Vec<f64>,
@@ -138,9 +138,9 @@ struct Pair<'a> {
 }
 
 impl Pair<'_> {
-    /// Whether it could raise an alarm at all. Where every value is the same (nothing was ever lost, say), none is larger
-    /// than another, so it takes nothing of the level from the others.
-    fn can_tell(&self) -> bool {
+    /// Whether the metric could raise an alarm at all. If all values are equal (nothing was ever lost, say) it cannot,
+    /// so it does not count as a test in Holm's procedure.
+    fn is_testable(&self) -> bool {
         let mut all = self.old.iter().chain(&self.new);
         let differ = all.next().is_some_and(|first| all.any(|other| other.total_cmp(first).is_ne()));
         differ && !self.old.is_empty() && !self.new.is_empty()
@@ -176,7 +176,7 @@ fn by_key(measurements: &[Measurement]) -> BTreeMap<MetricKey, Vec<f64>> {
 
 fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
     let probabilities: Vec<f64> = pairs.iter().map(|pair| rank::larger(&pair.old, &pair.new)).collect();
-    let tested = pairs.iter().filter(|pair| pair.can_tell()).count();
+    let tested = pairs.iter().filter(|pair| pair.is_testable()).count();
     let significant = holm(&probabilities, tested, level);
     // The strictest level is what the first alarm has to pass.
     let strictest = level / tested.max(1) as f64;
@@ -186,7 +186,7 @@ fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
             (true, _) => Change::New,
             (_, true) => Change::NotMeasured,
             _ if significant && is_relevant(pair) => Change::Regressed,
-            _ if pair.can_tell() && !significant && rank::smallest(pair.old.len(), pair.new.len()) > strictest => {
+            _ if pair.is_testable() && !significant && rank::smallest(pair.old.len(), pair.new.len()) > strictest => {
                 Change::TooFew
             }
             _ => Change::Steady,
@@ -206,8 +206,8 @@ fn judge(pairs: &[Pair<'_>], level: f64) -> Vec<MetricComparison> {
     pairs.iter().zip(probabilities.iter().copied().zip(significant)).map(compared).collect()
 }
 
-/// Holm's procedure: the smallest probability is held against the level divided by the number of tests, the next against
-/// that by one fewer, until one is too large. Which of them pass.
+/// Holm's procedure: the smallest probability is compared with the level divided by the number of tests, the next with
+/// the level divided by one fewer, until one is too large. Returns which are significant.
 fn holm(probabilities: &[f64], tests: usize, level: f64) -> Vec<bool> {
     let mut order: Vec<usize> = (0..probabilities.len()).collect();
     order.sort_by(|a, b| probabilities[*a].total_cmp(&probabilities[*b]));
@@ -221,13 +221,13 @@ fn holm(probabilities: &[f64], tests: usize, level: f64) -> Vec<bool> {
     passes
 }
 
-/// How many new values could pass that level at the best.
+/// The fewest new values that could be significant at that level.
 pub fn repeats_needed(old: usize, level: f64) -> Option<u32> {
     let enough = (1..=MOST_REPEATS).find(|new| rank::smallest(old, *new) <= level)?;
     u32::try_from(enough).ok()
 }
 
-/// Whether the difference is large enough to matter to anybody.
+/// Whether the difference is large enough to matter.
 fn is_relevant(pair: &Pair<'_>) -> bool {
     let more = mean(&pair.new) - mean(&pair.old);
     match Kind::of_unit(pair.key.unit) {
@@ -250,7 +250,7 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-/// Of values in order; 0 where there are none.
+/// The median of sorted values; 0 if there are none.
 fn median(sorted: &[f64]) -> f64 {
     let middle = sorted.len() / 2;
     match sorted.len() {

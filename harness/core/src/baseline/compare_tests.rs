@@ -1,4 +1,4 @@
-//! What is a regression and what is not, value by value.
+//! Tests of which values count as a regression.
 
 use super::*;
 
@@ -59,7 +59,7 @@ fn too_few_values_say_how_many_would_do() {
 }
 
 #[test]
-fn what_is_tried_more_often_is_held_to_a_stricter_level() {
+fn more_metrics_make_the_level_stricter() {
     let (mut old, mut new) = (of("a", "f", Unit::Seconds, &TEN), of("a", "f", Unit::Seconds, &[20.0, 21.0]));
     assert_eq!(compare(&old, &new, LEVEL)[0].change, Change::Regressed);
     for n in 0..5 {
@@ -72,36 +72,36 @@ fn what_is_tried_more_often_is_held_to_a_stricter_level() {
 }
 
 #[test]
-fn what_never_differs_takes_nothing_of_the_level() {
+fn constant_metrics_do_not_count_as_tests() {
     let (mut old, mut new) = (of("a", "f", Unit::Seconds, &TEN), of("a", "f", Unit::Seconds, &[20.0, 21.0]));
     for n in 0..5 {
         let name = format!("g{n}");
         old.extend(of("a", &name, Unit::Percent, &[0.0; 10]));
         new.extend(of("a", &name, Unit::Percent, &[0.0; 2]));
     }
-    let told: Vec<Change> = compare(&old, &new, LEVEL).into_iter().map(|metric| metric.change).collect();
-    assert_eq!(told[0], Change::Regressed);
-    assert_eq!(told[1..], [Change::Steady; 5]);
+    let changes: Vec<Change> = compare(&old, &new, LEVEL).into_iter().map(|metric| metric.change).collect();
+    assert_eq!(changes[0], Change::Regressed);
+    assert_eq!(changes[1..], [Change::Steady; 5]);
 }
 
 #[test]
-fn regressions_come_first_and_scenarios_that_were_not_run_are_not_told() {
+fn regressions_come_first_and_scenarios_not_run_are_omitted() {
     let mut old = of("a", "calm", Unit::Seconds, &TEN);
     old.extend(of("a", "worse", Unit::Seconds, &TEN));
     old.extend(of("a", "gone", Unit::Seconds, &TEN));
     old.extend(of("b", "f", Unit::Seconds, &TEN));
     let mut new = of("a", "calm", Unit::Seconds, &[10.0; 4]);
     new.extend(of("a", "worse", Unit::Seconds, &[20.0, 21.0, 22.0, 23.0]));
-    let told: Vec<(String, Change)> = compare(&old, &new, LEVEL)
+    let changes: Vec<(String, Change)> = compare(&old, &new, LEVEL)
         .into_iter()
         .map(|metric| (metric.metric.as_str().to_owned(), metric.change))
         .collect();
     let expected = [("worse", Change::Regressed), ("calm", Change::Steady), ("gone", Change::NotMeasured)];
-    assert_eq!(told, expected.map(|(name, change)| (name.to_owned(), change)));
+    assert_eq!(changes, expected.map(|(name, change)| (name.to_owned(), change)));
 }
 
 #[test]
-fn other_overlays_and_providers_are_other_places() {
+fn other_overlays_and_providers_are_not_compared() {
     let mut old = of("a", "f", Unit::Seconds, &TEN);
     old.iter_mut().for_each(|one| one.provider = "kind".into());
     let compared = compare(&old, &of("a", "f", Unit::Seconds, &[20.0, 21.0, 22.0]), LEVEL);
@@ -122,7 +122,7 @@ fn holm_goes_on_until_one_is_too_likely() {
 }
 
 #[test]
-fn a_run_that_is_kept_already_is_not_held_against_itself() {
+fn a_run_in_the_baseline_is_not_compared_with_itself() {
     let mut kept = of("a", "f", Unit::Seconds, &TEN);
     let slow: Vec<Measurement> = [20.0, 21.0, 19.5]
         .iter()

@@ -1,5 +1,5 @@
-//! One metric of one run, and the file that keeps them: JSON lines in a fixed order, one a measurement, so that what a run
-//! adds shows in the lines that it adds.
+//! One metric of one run, and the baseline file: sorted JSON lines, one per measurement, so that adding a run only adds
+//! lines.
 
 use crate::check::{Metric, MetricId, Subject, Unit};
 use crate::event::RunHeader;
@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What is measured where. Only what agrees in all of it is compared.
+/// Identifies a metric across runs. Only measurements with equal keys are compared.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 pub struct MetricKey {
     pub system: String,
@@ -77,8 +77,8 @@ impl Origin {
         }
     }
 
-    /// What can be compared of the metrics of that scenario, whose name may end in the number of its repetition. There is
-    /// one for each quantity and subject.
+    /// The comparable metrics of a scenario, one for each quantity and subject. The scenario's name may end in its
+    /// repetition number.
     pub fn measurements(&self, scenario: &str, metrics: &[Metric]) -> Vec<Measurement> {
         let (name, repetition) = scenario.split_once('#').unwrap_or((scenario, "1"));
         let comparable = metrics.iter().filter(|metric| Kind::of(metric).is_some());
@@ -105,7 +105,7 @@ pub enum Kind {
     Time,
     /// In percent; more is worse.
     Share,
-    /// Things that were lost; more is worse.
+    /// A number of lost items; more is worse.
     Count,
 }
 
@@ -128,22 +128,23 @@ impl Kind {
 /// Reads the file's text, also lines that an older version has written.
 ///
 /// # Errors
-/// The number of a line and why it is no measurement.
+/// The number of an invalid line, and why it is invalid.
 pub fn parse(text: &str) -> Result<Vec<Measurement>, String> {
     let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
     lines
         .map(|(n, line)| {
             let read = schema1::measurement(line).map_or_else(|| serde_json::from_str(line), Ok);
-            let measurement: Measurement = read.map_err(|error| format!("line {}: no measurement: {error}", n + 1))?;
+            let measurement: Measurement =
+                read.map_err(|error| format!("line {}: invalid measurement: {error}", n + 1))?;
             if measurement.value.is_finite() && measurement.value >= 0.0 {
                 return Ok(measurement);
             }
-            Err(format!("line {}: {} is no value of a metric", n + 1, measurement.value))
+            Err(format!("line {}: {} is not a valid metric value", n + 1, measurement.value))
         })
         .collect()
 }
 
-/// The file's text: in order, and each measurement once. Of several of the same repetition of the same run the last counts.
+/// Renders the file, sorted and without duplicates. For the same metric, run and repetition the last measurement wins.
 pub fn render(measurements: &[Measurement]) -> String {
     let by_order: BTreeMap<_, &Measurement> = measurements.iter().map(|one| (one.order(), one)).collect();
     let line = |one: &&Measurement| serde_json::to_string(one).map(|line| line + "\n").unwrap_or_default();
@@ -185,9 +186,9 @@ mod tests {
     fn a_bad_line_is_named() {
         let good = render(&[measurement("a", "r", 1.0)]);
         for (bad, says) in [
-            ("{}", "line 2: no measurement: missing field `system`"),
-            (&good.replace("1.0", "-1.0"), "line 2: -1 is no value of a metric"),
-            (&good.replace("\"run\"", "\"ran\""), "line 2: no measurement: unknown field `ran`"),
+            ("{}", "line 2: invalid measurement: missing field `system`"),
+            (&good.replace("1.0", "-1.0"), "line 2: -1 is not a valid metric value"),
+            (&good.replace("\"run\"", "\"ran\""), "line 2: invalid measurement: unknown field `ran`"),
         ] {
             let error = parse(&format!("{good}{bad}\n")).unwrap_err();
             assert!(error.starts_with(says), "{error}");
@@ -209,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_measure_of_the_system_is_not_compared() {
+    fn metrics_that_do_not_measure_the_system_are_not_compared() {
         let metrics = [
             Metric::seconds(names::PROBE_TIME, 9.0),
             Metric::new(names::FEWEST_READY, 5.0, Unit::Pods),

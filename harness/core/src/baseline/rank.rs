@@ -11,7 +11,7 @@ pub fn larger(old: &[f64], new: &[f64]) -> f64 {
     }
     let mut ranks = doubled_ranks(old, new);
     if ranks.iter().all(|rank| rank.is_multiple_of(2)) {
-        // Nothing is shared, so half the sums do.
+        // With only even ranks, halving them halves the range of sums.
         ranks.iter_mut().for_each(|rank| *rank /= 2);
     }
     let seen: usize = ranks[old.len()..].iter().sum();
@@ -20,7 +20,7 @@ pub fn larger(old: &[f64], new: &[f64]) -> f64 {
     ways[seen..].iter().sum::<f64>() / all
 }
 
-/// The smallest probability that so many values can come to: all new ones above all old ones.
+/// The smallest probability possible with these sample sizes: all new values above all old ones.
 pub fn smallest(old: usize, new: usize) -> f64 {
     let (old, new) = (old as f64, new as f64);
     let mut n = 1.0;
@@ -97,14 +97,14 @@ mod tests {
         let old: Vec<f64> = (0..20).map(f64::from).collect();
         for new in 1..6_u32 {
             let above: Vec<f64> = (0..new).map(|n| 100.0 + f64::from(n)).collect();
-            let (counted, said) = (larger(&old, &above), smallest(old.len(), above.len()));
-            assert!((counted / said - 1.0).abs() < 1e-9, "{counted} {said}");
+            let (counted, computed) = (larger(&old, &above), smallest(old.len(), above.len()));
+            assert!((counted / computed - 1.0).abs() < 1e-9, "{counted} {computed}");
         }
         assert!(near(smallest(20, 1), 1.0 / 21.0));
     }
 
     #[test]
-    fn nothing_is_told_of_nothing() {
+    fn an_empty_sample_has_probability_one() {
         assert!(near(larger(&[], &[1.0]), 1.0) && near(larger(&[1.0], &[]), 1.0));
     }
 }

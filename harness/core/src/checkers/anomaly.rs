@@ -1,4 +1,4 @@
-//! What checkers find in a history, and what it lacks.
+//! The anomalies that checkers find in a history, and the reasons why a history is insufficient.
 
 use super::TimeWindow;
 use crate::history::OperationGroup;
@@ -6,22 +6,23 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// One thing that must not be.
+/// A correctness violation in a history.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "anomaly", rename_all = "kebab-case")]
 pub enum Anomaly {
-    /// Acknowledged at `acked_us` (wall clock), not there afterwards. `what` names the write, `found` what is there.
+    /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, `found` the value read
+    /// instead.
     Lost {
         what: String,
         acked_us: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         found: Option<String>,
     },
-    /// There, though nobody wrote it, or though the system had refused it.
+    /// Present, though no client wrote it or the system had refused it.
     Phantom { what: String, found: String, refused: bool },
-    /// There more than once.
+    /// Present more than once.
     Duplicate { what: String, times: u32 },
-    /// `earlier` was acknowledged before `later` was begun, yet stands after it.
+    /// `earlier` was acknowledged before `later` began, yet is ordered after it.
     Reordered { earlier: String, later: String },
     /// Acknowledged while no quorum existed.
     AckedWithoutQuorum { what: String, at_us: u64 },
@@ -33,17 +34,18 @@ pub enum Anomaly {
         found: Option<u64>,
         at_us: u64,
     },
-    /// All accounts together had another sum than any transfer may leave: one was there in part.
+    /// The total of all accounts was wrong: a transfer was partly applied.
     WrongTotal { expected: i64, total: i64, at_us: u64 },
-    /// In the stream, and never given to its consumer.
+    /// In the stream, but never delivered to its consumer.
     Undelivered { what: String },
-    /// Given to the consumer again at `at_us`, although the server had confirmed its acknowledgement.
+    /// Redelivered at `at_us`, although the server had confirmed its acknowledgement.
     Redelivered { what: String, at_us: u64 },
-    /// The consumer's floor stood at `now` after everything up to `before` was confirmed.
+    /// The consumer's ack floor was `now` after everything up to `before` was confirmed.
     FloorWentBack { before: u64, now: u64, at_us: u64 },
-    /// Accepted, known to the system, and not ended when the deadline came.
+    /// Accepted and known to the system, but not finished by the deadline.
     NotEnded { what: String, state: String },
-    /// Begun again at `at_us`: after its end was confirmed, or while an earlier run went on that no fault had cut off.
+    /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
+    /// interrupted.
     RepeatedRun { what: String, at_us: u64, after_end: bool },
 }
 
@@ -83,12 +85,12 @@ impl Anomaly {
         }
     }
 
-    /// Whether it is the loss of something that was acknowledged in one of these times.
+    /// Whether this is the loss of a write that was acknowledged in one of these windows.
     pub fn is_loss_of(&self, times: &[TimeWindow]) -> bool {
         matches!(self, Self::Lost { acked_us, .. } if times.iter().any(|time| time.contains(*acked_us)))
     }
 
-    /// When it came to be, in microseconds on the wall clock, where the history tells.
+    /// When the anomaly occurred, in wall-clock microseconds, if the history shows it.
     pub fn at_us(&self) -> Option<u64> {
         match self {
             Self::Lost { acked_us, .. } => Some(*acked_us),
@@ -107,7 +109,7 @@ impl Anomaly {
     }
 }
 
-/// Many anomalies, in numbers and with examples.
+/// A summary of anomalies: counts by kind, and examples.
 #[derive(Clone, Debug, Default, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Anomalies {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -139,21 +141,21 @@ impl Anomalies {
 pub enum Shortfall {
     /// The client left no history.
     NoHistory { client: String },
-    /// So many operations of a kind were seen, and so many are needed.
+    /// Fewer operations of a kind were seen than are needed.
     TooFew { operations: Counted, seen: u64, needed: u64 },
     /// The final state of a store or stream was not read to its end.
     NotReadToEnd { what: String },
-    /// So many acknowledged writes were not read back.
+    /// `count` acknowledged writes were not read back.
     NotReadBack { count: u64 },
-    /// An accepted job whose state was not asked for afterwards.
+    /// An accepted job whose state was not queried afterwards.
     NotLookedUp { job: String },
     /// A submission that was accepted without an id.
     WithoutId { submission: String },
-    /// The consumer did not tell where it stood in the end.
+    /// The consumer did not report its final position.
     ConsumerSilent { consumer: String },
-    /// The consumer was not through in time.
+    /// The consumer did not catch up in time.
     ConsumerBehind { consumer: String, undelivered: u64, unacknowledged: u64 },
-    /// Nothing was tried for so long, by all clients or within one group.
+    /// No attempt was made for `ms`, by all clients or within one group.
     Idle {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         group: Option<OperationGroup>,
@@ -161,7 +163,7 @@ pub enum Shortfall {
     },
 }
 
-/// What is counted, where too few of them were seen.
+/// The kind of operation of which too few were seen.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", content = "of", rename_all = "kebab-case")]
 pub enum Counted {
@@ -184,14 +186,14 @@ pub enum Counted {
     Evictions,
 }
 
-/// What a checker's findings amount to.
+/// The conclusion from a checker's findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Conclusion {
-    /// Enough was seen, and all of it was right.
+    /// Enough operations were seen, and no anomaly.
     Clean,
-    /// Something must not be.
+    /// Anomalies were found.
     Found(Vec<Anomaly>),
-    /// Nothing wrong was seen, but too little was seen to say so; the reasons.
+    /// No anomaly was found, but the history is insufficient for these reasons.
     Insufficient(Vec<Shortfall>),
 }
 
@@ -216,7 +218,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// So many of the lost ones count for nothing.
+    /// Removes `excused` lost operations from both counts.
     pub(super) fn leave_out(&mut self, excused: u64) {
         self.acked -= excused;
         self.lost -= excused;

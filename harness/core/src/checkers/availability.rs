@@ -1,6 +1,6 @@
 //! The longest time without a success, overall and for each group of operations that fail together.
 //!
-//! A gap counts only as far as somebody was trying: a client that made no attempt in it has seen nothing.
+//! A gap counts only while a client was trying: a client that made no attempt in it has observed nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,11 +25,11 @@ impl Gap {
     }
 }
 
-/// How one group fared.
+/// The availability of one group of operations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Availability {
     pub ok: u64,
-    /// With those that were refused.
+    /// Includes refused operations.
     pub failed: u64,
     pub unknown: u64,
     /// The longest time between two successes, counting from the beginning of the span looked at. One that begins in
@@ -37,7 +37,7 @@ pub struct Availability {
     pub longest_gap: Gap,
 }
 
-/// How all operations fared, and those of each group.
+/// The availability overall and of each group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     pub overall: Availability,
@@ -47,7 +47,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// The group with the longest gap, or the overall figure where there are no groups.
+    /// The group with the longest gap, or the overall availability if there are no groups.
     pub fn worst(&self) -> (Option<&OperationGroup>, &Availability) {
         let worst = self.groups.iter().max_by_key(|(_, group)| group.longest_gap.length_us());
         match worst {
@@ -59,8 +59,8 @@ impl Report {
     }
 }
 
-/// Looks at the attempts that `select` picks and the gaps that begin between `from_us` and `to_us` (wall clock). Every
-/// group, and the whole, must hold at least `needed` successes in that span.
+/// Checks the attempts that `select` picks and the gaps that begin between `from_us` and `to_us` (wall clock). Every
+/// group, and the whole, must have at least `needed` successes in that span.
 pub fn check(history: &History, from_us: u64, to_us: u64, needed: u64, select: impl Fn(&Attempt) -> bool) -> Report {
     let inside = |attempt: &&Attempt| {
         let end = attempt.completed.map_or(u64::MAX, |at| at.wall_us);
@@ -81,8 +81,8 @@ pub fn check(history: &History, from_us: u64, to_us: u64, needed: u64, select: i
     report
 }
 
-/// As [`check`], of the worker that was without a success for longest: one that keeps its connections goes on where nobody can
-/// connect any more.
+/// As [`check`], for the worker with the longest gap: a worker that keeps its connections open can succeed while new
+/// connections fail.
 pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl Fn(&Attempt) -> bool) -> Report {
     let selected = history.attempts.iter().filter(|attempt| select(attempt));
     let workers: BTreeSet<u32> = selected.map(|attempt| attempt.process).collect();
@@ -91,15 +91,15 @@ pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl F
     worst.unwrap_or_else(|| check(history, from_us, to_us, 0, &select))
 }
 
-/// Requests, and those of them that had no success.
+/// The number of failed requests out of a total.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Share {
     pub failed: u64,
     pub of: u64,
 }
 
-/// The part of a time, `span_us` long, in which most of the requests that began then failed. Only parts with `needed` requests count;
-/// where there is none, all of the time does.
+/// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. Only parts
+/// with `needed` requests count; if there is none, the whole window is used.
 pub fn worst_share(
     history: &History,
     window: TimeWindow,

@@ -1,4 +1,4 @@
-//! What the availability checker says of small histories.
+//! Tests of the availability checker on small histories.
 
 use super::*;
 use crate::checkers::testing::{attempt, set};
@@ -86,7 +86,7 @@ fn one_shard_out_of_reach_shows_although_others_answer() {
 }
 
 #[test]
-fn gap_in_which_nobody_tried_is_insufficient() {
+fn gap_without_attempts_is_insufficient() {
     let idle = vec![set("a", "1", 0, Outcome::Ok), set("a", "2", 9 * SECOND, Outcome::Ok)];
     let report = judge(idle, 9 * SECOND + 5);
     assert_eq!(report.overall.longest_gap.untried_us, 9 * SECOND - 5);
@@ -118,7 +118,7 @@ fn attempt_never_completed_is_under_way_to_the_end() {
 }
 
 #[test]
-fn a_kept_connection_does_not_hide_that_nobody_can_connect() {
+fn a_kept_connection_does_not_hide_failing_new_connections() {
     let by = |process, at| Attempt { process, ..set("a", "1", at, Outcome::Ok) };
     let kept = (0..100).map(|n| by(1, n * 10));
     let fresh = [by(0, 10), Attempt { process: 0, ..hanging(20, 900, Outcome::Failed) }, by(0, 910)];
@@ -129,7 +129,7 @@ fn a_kept_connection_does_not_hide_that_nobody_can_connect() {
 }
 
 #[test]
-fn failures_of_a_short_time_are_not_made_little_by_a_long_one() {
+fn a_burst_of_failures_is_not_diluted_by_a_long_window() {
     let outcome = |n: u64| if (300..330).contains(&n) { Outcome::Failed } else { Outcome::Ok };
     let attempts: Vec<Attempt> = (0..1000).map(|n| set("k", "v", n * 100_000, outcome(n))).collect();
     let history = History { attempts, observations: vec![] };

@@ -1,11 +1,11 @@
-//! Whether clients did not reach a store because DNS still gave them the former address of a member. Answers are cached (by CoreDNS for up
-//! to 30 s), and a pod of a StatefulSet comes back under its old name at a new address.
+//! Detects unavailability caused by stale DNS: clients still resolved a member's previous address. Answers are cached
+//! (by CoreDNS for up to 30 s), and a StatefulSet pod is recreated with the same name and a new address.
 
 use super::availability::Gap;
 use crate::history::{History, Observation};
 use serde::{Deserialize, Serialize};
 
-/// Where a pod was ready from a moment on.
+/// A pod's address from a point in time on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PodAddress {
     pub pod: String,
@@ -15,8 +15,8 @@ pub struct PodAddress {
     pub since_us: u64,
 }
 
-/// The name that was wrong for longest within the gap while its pod was ready, and for how many microseconds. `pods` is in the order of
-/// time.
+/// The DNS name that was stale for longest within `gap` while its pod was ready, and for how many microseconds. `pods`
+/// must be in chronological order.
 pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<(&'a str, u64)> {
     let stale = history.observations.iter().filter_map(|observation| {
         let Observation::Lookup { name, addresses, at_us } = observation else { return None };

@@ -1,16 +1,16 @@
-//! Jobs that run more often than they have to, also where they end once: a second run charges, mails or deletes a second time.
+//! Detects jobs that run more often than necessary, even if they complete only once: a second run repeats side effects.
 //!
-//! A run that a fault cut off has to be repeated. Without a fault a job runs again only once the run before has given it back. After its
-//! end was confirmed it never does.
+//! A run that a fault interrupted has to be repeated. Without a fault, a job may run again only after the previous run
+//! released it. It must never run again after its completion was confirmed.
 
 use super::{Anomaly, TimeWindow};
 use crate::history::{History, JobRun, Observation};
 use std::collections::BTreeMap;
 
-/// The jobs that were run again without need, each once. Systems that tell of no runs have none.
+/// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
 ///
-/// `faults` are the times in which faults may have cut off runs, on the wall clock. `None` where they are not known: then only what
-/// comes after a confirmed end counts.
+/// `faults` are the wall-clock windows in which faults may have interrupted runs. If it is `None` (unknown), only runs
+/// after a confirmed completion count.
 pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
     let mut by_job: BTreeMap<&str, &[JobRun]> = BTreeMap::new();
     for seen in &history.observations {
@@ -19,17 +19,17 @@ pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
         }
     }
     let judged = by_job.into_iter().filter_map(|(job, runs)| {
-        let (at_us, after_end) = first_again(runs, faults)?;
+        let (at_us, after_end) = first_rerun(runs, faults)?;
         Some(Anomaly::RepeatedRun { what: format!("job {job}"), at_us, after_end })
     });
     judged.collect()
 }
 
-/// When a job was first run again without need, and whether it had ended by then.
-fn first_again(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, bool)> {
+/// The time of a job's first unnecessary rerun, and whether the job had already completed.
+fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, bool)> {
     let mut runs = runs.to_vec();
     runs.sort_unstable();
-    let again = |(place, later): (usize, &JobRun)| {
+    let rerun = |(place, later): (usize, &JobRun)| {
         let at_us = later.began_us;
         let earlier = &runs[..place];
         if earlier.iter().any(|run| run.ended_us.is_some_and(|ended_us| ended_us < at_us)) {
@@ -41,7 +41,7 @@ fn first_again(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, b
         };
         earlier.iter().any(|run| goes_on(run) && !was_cut_off(run)).then_some((at_us, false))
     };
-    runs.iter().enumerate().find_map(again)
+    runs.iter().enumerate().find_map(rerun)
 }
 
 #[cfg(test)]
@@ -62,40 +62,40 @@ mod tests {
         JobRun { given_back_us: Some(given_back_us), ..cut_off(began_us) }
     }
 
-    /// Of a job that ended once, with a fault from 100 to 200.
+    /// Checks a job that completed once, with a fault from 100 to 200.
     fn judge(runs: &[JobRun], knows_faults: bool) -> Option<(u64, bool)> {
         let runs = runs.to_vec();
         let state = Some("SUCCEEDED".into());
         let seen = Observation::JobState { job: "1".into(), state, terminal: true, ends: 1, runs };
         let faults = [TimeWindow { from_us: 100, to_us: 200 }];
         let found = check(&history(vec![], vec![seen], Dump::Jobs), knows_faults.then_some(faults.as_slice()));
-        let again = |found: &Anomaly| match found {
+        let rerun = |found: &Anomaly| match found {
             Anomaly::RepeatedRun { at_us, after_end, .. } => (*at_us, *after_end),
             other => panic!("{other:?}"),
         };
-        found.first().map(again)
+        found.first().map(rerun)
     }
 
     #[test]
-    fn a_job_runs_again_only_where_a_run_was_cut_off_or_gave_it_back() {
+    fn rerun_is_allowed_only_after_interruption_or_release() {
         for (runs, expected) in [
             (vec![], None),
             (vec![ended(10, 20)], None),
-            // Two at the same time, of which one tells of its end.
+            // Two concurrent runs, of which one reports completion.
             (vec![ended(10, 20), cut_off(11)], Some((11, false))),
             (vec![cut_off(10), ended(10, 20)], Some((10, false))),
             // Cut off by the fault, and repeated during it, or later.
             (vec![cut_off(90), ended(150, 160)], None),
             (vec![cut_off(90), ended(300, 310)], None),
             (vec![cut_off(90), ended(300, 310), cut_off(301)], Some((301, false))),
-            // Nothing had cut it off.
+            // No fault interrupted the first run.
             (vec![cut_off(10), ended(50, 60)], Some((50, false))),
             (vec![cut_off(210), ended(250, 260)], Some((250, false))),
             (vec![given_back(10, 20), ended(21, 30)], None),
             (vec![given_back(10, 20), ended(15, 30)], Some((15, false))),
-            // Held up by the fault, so that another took the job, and ended all the same.
+            // Delayed by the fault, so another worker took the job, but it still completed.
             (vec![ended(90, 400), cut_off(300)], None),
-            // No fault takes back an end.
+            // A fault does not excuse a run after completion.
             (vec![ended(90, 95), cut_off(300)], Some((300, true))),
         ] {
             assert_eq!(judge(&runs, true), expected, "{runs:?}");
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn where_faults_are_not_known_only_runs_after_the_end_count() {
+    fn without_fault_windows_only_runs_after_completion_count() {
         assert_eq!(judge(&[ended(10, 20), cut_off(11)], false), None);
         assert_eq!(judge(&[ended(10, 20), cut_off(30)], false), Some((30, true)));
     }

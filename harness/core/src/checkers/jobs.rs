@@ -1,4 +1,4 @@
-//! Accepted jobs against how they ended: every one, once.
+//! Checks that every accepted job completes exactly once.
 
 use crate::duration::micros;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,10 +10,10 @@ use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::finding::Finding;
 use crate::history::{Dump, History, Observation, Operation, Outcome, Reply};
 
-/// What became of the jobs.
+/// The result of checking the submitted jobs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
-    /// Accepted jobs; those are lost that the system does not know afterwards.
+    /// Accepted jobs. A job is lost if the system has no record of it afterwards.
     pub accepted: Tally,
     pub ended: u64,
     pub failed: u64,
@@ -28,13 +28,13 @@ impl Report {
     }
 }
 
-/// What is known of one job at the end; a later observation replaces an earlier one, but ends seen stay seen.
+/// A job's final known state. A later observation replaces an earlier one, but the completion count never decreases.
 #[derive(Default)]
 struct End<'a> {
     state: Option<&'a str>,
     terminal: bool,
     ends: u32,
-    /// When the first of its runs came to its end.
+    /// When its first run completed.
     ended_us: Option<u64>,
 }
 
@@ -49,7 +49,7 @@ pub fn check(history: &History, needed: u64) -> Report {
             None => report.insufficient.push(Shortfall::NotLookedUp { job: (*job).to_owned() }),
         }
     }
-    report.judge_strangers(&accepted, &ends);
+    report.judge_unacknowledged(&accepted, &ends);
     if !history.is_complete(&Dump::Jobs) {
         report.insufficient.push(Shortfall::NotReadToEnd { what: "jobs".into() });
     }
@@ -60,8 +60,8 @@ pub fn check(history: &History, needed: u64) -> Report {
     report
 }
 
-/// What the last refused job was told, where most jobs were certainly not accepted. Those before the first accepted one do not count: the
-/// client's pod may not have been admitted yet.
+/// The error of the last refused submission, if most submissions were definitely rejected. Those before the first
+/// accepted one do not count: the client's pod may not have been admitted yet.
 pub fn refusal(history: &History) -> Option<&str> {
     let first = history.attempts.iter().position(|attempt| attempt.is_ok()).unwrap_or(0);
     let ended = || history.attempts[first..].iter().filter(|attempt| attempt.completed.is_some());
@@ -69,8 +69,8 @@ pub fn refusal(history: &History) -> Option<&str> {
     refused().next_back().filter(|_| refused().count() * 2 > ended().count())?.error.as_deref()
 }
 
-/// Accepted jobs that have ended in another state than `done`, or later than `within` after their acceptance; `None` where there are
-/// none. The time is known of systems that tell of their runs. Jobs that have not ended are found by [`check`].
+/// Accepted jobs that ended in a state other than `done`, or later than `within` after acceptance; `None` if there are
+/// none. The time is known only for systems that report runs. [`check`] finds jobs that have not ended.
 pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
     let accepted = Report::default().accept(history);
     let limit_us = micros(within);
@@ -106,8 +106,8 @@ fn ends(history: &History) -> BTreeMap<&str, End<'_>> {
 }
 
 impl Report {
-    /// Counts submissions and gives the accepted ids with the time of acceptance. One id handed out for two
-    /// submissions is a duplicate.
+    /// Counts submissions and returns the accepted ids with their acceptance time. One id assigned to two submissions
+    /// is a duplicate.
     fn accept<'a>(&mut self, history: &'a History) -> BTreeMap<&'a str, u64> {
         let mut accepted = BTreeMap::new();
         let mut handed_out: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
@@ -148,17 +148,17 @@ impl Report {
         }
     }
 
-    /// A job that nobody was told of may stem from a submission of unknown outcome; more such jobs than such
-    /// submissions were invented.
-    fn judge_strangers(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, End<'_>>) {
-        let strangers: Vec<_> =
+    /// A job whose id no client received may stem from a submission with unknown outcome. If there are more such jobs
+    /// than such submissions, they are phantoms.
+    fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, End<'_>>) {
+        let unacknowledged: Vec<_> =
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();
-        if strangers.len() as u64 > self.unknown {
-            let names: Vec<_> = strangers.iter().map(|(job, _)| **job).collect();
+        if unacknowledged.len() as u64 > self.unknown {
+            let names: Vec<_> = unacknowledged.iter().map(|(job, _)| **job).collect();
             let (what, found) = ("the list of jobs".to_owned(), names.join(", "));
             self.findings.push(Anomaly::Phantom { what, found, refused: false });
         }
-        for (job, end) in strangers {
+        for (job, end) in unacknowledged {
             if end.ends > 1 {
                 self.findings.push(Anomaly::Duplicate { what: format!("the end of job {job}"), times: end.ends });
             }

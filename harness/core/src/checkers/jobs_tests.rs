@@ -1,4 +1,4 @@
-//! What the job checker says of small histories.
+//! Tests of the job checker on small histories.
 
 use super::*;
 use crate::checkers::testing::{history, job, submit};
@@ -28,7 +28,7 @@ fn job_that_never_ended_is_found() {
 }
 
 #[test]
-fn job_that_ended_twice_is_found_also_where_nobody_was_told_of_it() {
+fn double_completion_is_found_even_for_unacknowledged_job() {
     let known = judge(vec![submit("n", "1", 0, Outcome::Ok)], vec![job("1", Some("SUCCEEDED"), true, 2)]);
     let unknown = judge(vec![submit("n", "1", 0, Outcome::Unknown)], vec![job("1", Some("SUCCEEDED"), true, 2)]);
     for report in [known, unknown] {
@@ -52,7 +52,7 @@ fn one_id_for_two_submissions_is_a_duplicate() {
 }
 
 #[test]
-fn refused_submission_asks_for_nothing() {
+fn refused_submission_needs_no_job() {
     assert_eq!(judge(vec![submit("n", "", 0, Outcome::Failed)], vec![]).conclude(), Conclusion::Clean);
 }
 

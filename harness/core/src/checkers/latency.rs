@@ -1,10 +1,10 @@
-//! How long requests took.
+//! Request latencies.
 
 use super::TimeWindow;
 use crate::history::{Attempt, History};
 
-/// The times of all requests that `select` picks and that began in the window, in microseconds, the shortest first. One that was
-/// given up counts for as long as its client waited: what is slowest is never answered.
+/// The latencies of all requests that match `select` and began in the window, in microseconds, ascending. An abandoned
+/// request counts with the time its client waited, because the slowest requests are never answered.
 pub fn of(history: &History, window: TimeWindow, select: impl Fn(&Attempt) -> bool) -> Vec<u64> {
     let begun = |attempt: &&Attempt| (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
     let requests = history.attempts.iter().filter(begun).filter(|attempt| select(attempt));

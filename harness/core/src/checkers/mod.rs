@@ -1,19 +1,19 @@
-//! Pure judgements over a [`History`](crate::history::History): what was lost, invented, repeated, reordered, or out
-//! of reach.
+//! Pure checkers over a [`History`](crate::history::History): they find lost, phantom, duplicated and reordered data,
+//! and unavailability.
 //!
 //! - [`nats`]: acknowledged publishes against the messages in the stream; publishes acknowledged without quorum.
-//! - [`nats_consumer`]: what a durable consumer was given against what it had acknowledged.
-//! - [`jobs`]: accepted jobs against how they ended; [`job_runs`]: runs of a job against each other.
+//! - [`nats_consumer`]: deliveries to a durable consumer against its acknowledgements.
+//! - [`jobs`]: accepted jobs against their final states; [`job_runs`]: unnecessary reruns of a job.
 //! - [`writes`]: acknowledged writes against the values read back.
 //! - [`revisions`]: writes to etcd against the revisions in which they were read.
-//! - [`registers`]: reads of PostgreSQL against what was acknowledged before them; [`transfers`]: the sum of all accounts.
+//! - [`registers`]: PostgreSQL reads against earlier acknowledged writes; [`transfers`]: the sum of all accounts.
 //! - [`availability`]: the longest time without a success, overall and per group.
-//! - [`dns`]: whether an old address in DNS was the cause of that.
-//! - [`latency`]: how long requests took.
+//! - [`dns`]: whether stale DNS caused that unavailability.
+//! - [`latency`]: request latencies.
 //!
-//! Three rules hold everywhere. An unknown outcome is neither done nor failed: what it wrote may be there or not. A
-//! history that shows too little is `Insufficient`, never clean. A finding stands even where the rest of the history
-//! is insufficient.
+//! Three rules apply to all checkers. An operation with unknown outcome may or may not have taken effect. A history
+//! with too little data is `Insufficient`, never clean. A finding counts even if the rest of the history is
+//! insufficient.
 
 mod anomaly;
 pub mod availability;
@@ -37,7 +37,7 @@ pub use anomaly::{Anomalies, Anomaly, AnomalyKind, Conclusion, Counted, Shortfal
 
 use serde::{Deserialize, Serialize};
 
-/// A time on the wall clock, in microseconds since 1970, both ends included.
+/// A wall-clock interval, in microseconds since 1970, both ends included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimeWindow {
     pub from_us: u64,

@@ -1,4 +1,4 @@
-//! Acknowledged JetStream publishes against the messages found in the stream.
+//! Checks acknowledged JetStream publishes against the messages found in the stream.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -8,7 +8,7 @@ use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
 
-/// What became of the publishes to one stream.
+/// The result of checking the publishes to one stream.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     pub published: Tally,
@@ -19,7 +19,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Leaves out what is lost and was acknowledged in one of these times: it counts neither as lost nor as acknowledged.
+    /// Excludes lost messages that were acknowledged in one of these windows: they count neither as lost nor as
+    /// acknowledged.
     pub fn excuse(&mut self, times: &[TimeWindow]) {
         let before = self.findings.len();
         self.findings.retain(|anomaly| !anomaly.is_loss_of(times));
@@ -58,9 +59,9 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
     report
 }
 
-/// Publishes to `stream` that were begun and acknowledged while no quorum existed, according to `without_quorum`. Whoever
-/// publishes again what he began before may rightly be told of a duplicate: it was stored while there was a quorum, and its
-/// acknowledgement was lost with the server that had it.
+/// Publishes to `stream` that began and were acknowledged within one of the `without_quorum` windows. A retry of an
+/// earlier publish may legitimately be acknowledged as a duplicate: the message was stored while there was a quorum,
+/// and its acknowledgement was lost with the server.
 pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[TimeWindow]) -> Vec<Anomaly> {
     let publishes = publishes(history, stream);
     let mut begun: BTreeMap<&str, u64> = BTreeMap::new();
@@ -72,8 +73,9 @@ pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[T
         let at_us = attempt.completed?.wall_us;
         let is_within = |span: &&TimeWindow| span.from_us <= attempt.invoked.wall_us && at_us <= span.to_us;
         let span = without_quorum.iter().find(is_within)?;
-        let tells_of_before = !is_first_copy(attempt) && begun.get(msg_id).is_some_and(|first| *first < span.from_us);
-        (attempt.is_ok() && !tells_of_before).then(|| Anomaly::AckedWithoutQuorum { what: message(msg_id), at_us })
+        let is_earlier_duplicate =
+            !is_first_copy(attempt) && begun.get(msg_id).is_some_and(|first| *first < span.from_us);
+        (attempt.is_ok() && !is_earlier_duplicate).then(|| Anomaly::AckedWithoutQuorum { what: message(msg_id), at_us })
     };
     publishes.iter().filter_map(finding).collect()
 }
@@ -112,8 +114,7 @@ fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>>
 }
 
 impl Report {
-    /// A message is lost where no message of its id is there, or where another stands at the acknowledged sequence
-    /// and its own is nowhere.
+    /// An acknowledged message is lost if the stream has no message with its id.
     fn judge_lost(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         let mut judged = HashSet::new();
         for (msg_id, attempt) in publishes.iter().filter(|(_, attempt)| attempt.is_ok()) {
@@ -128,7 +129,7 @@ impl Report {
     fn judge_stored(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         let mut refused: HashMap<&str, bool> = HashMap::new();
         for (msg_id, attempt) in publishes {
-            // Under one id, one attempt that may have worked explains the message.
+            // One attempt with this id that may have succeeded explains the message.
             *refused.entry(msg_id).or_insert(true) &= attempt.outcome.is_without_effect();
         }
         for (msg_id, sequences) in stored {
@@ -169,7 +170,7 @@ impl Report {
     }
 }
 
-/// An acknowledgement marked as duplicate speaks of an earlier publish, so its times say nothing about order.
+/// An acknowledgement marked as duplicate refers to an earlier publish, so its times imply no order.
 fn is_first_copy(attempt: &Attempt) -> bool {
     matches!(attempt.reply, Some(Reply::NatsPublish { duplicate: false, .. })) && attempt.is_ok()
 }

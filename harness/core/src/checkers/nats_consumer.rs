@@ -1,9 +1,9 @@
-//! What a durable consumer was given, what it had acknowledged, and where its leader said that it stood.
+//! Checks a durable consumer's deliveries and reported ack floors against its acknowledgements.
 //!
-//! An acknowledgement counts once the server has confirmed it. From then on its message must not come again, and the
-//! floor must not be found below it. Excused is what a leader confirmed that could not, or not yet, tell its peers: servers
-//! confirm before the other replicas know, so losing a consumer's leader undoes its last moments, and one that is left
-//! without its peers goes on confirming until it notices. When that was only the caller knows.
+//! An acknowledgement counts once the server has confirmed it. From then on its message must not be redelivered, and
+//! the ack floor must not drop below it. Confirmations that a leader had not replicated to its peers are excused:
+//! servers confirm before replicating, so losing a consumer's leader rolls back its last moments, and an isolated
+//! leader keeps confirming until it notices. The caller supplies those time windows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,21 +14,21 @@ use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 
-/// How long a server that has just restarted may answer with the state it had when it died: until heartbeats of the
-/// current leaders reach it, of which there is one a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
-/// taken for the truth once it has stood for longer.
+/// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
+/// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
+/// trusted once it has persisted for longer.
 pub const STALE_ANSWERS: Duration = Duration::from_secs(2);
 
-/// How one consumer fared.
+/// The result of checking one consumer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     /// Messages whose acknowledgement was confirmed.
     pub confirmed: u64,
-    /// Messages that were given out again although they were acknowledged.
+    /// Messages that were redelivered although they were acknowledged.
     pub redelivered: Vec<Anomaly>,
-    /// Messages that were given out again although they were acknowledged, when that is excused.
+    /// Number of excused redeliveries of acknowledged messages.
     pub forgotten: u64,
-    /// Times the floor was seen to have gone back.
+    /// Observed regressions of the ack floor.
     pub floors: Vec<Anomaly>,
     /// Messages that the consumer never got.
     pub findings: Vec<Anomaly>,
@@ -43,8 +43,8 @@ impl Report {
     }
 }
 
-/// Judges the consumer; at least `needed` acknowledgements must have been confirmed. What was confirmed or told in the
-/// `excused` times may be undone.
+/// Judges the consumer; at least `needed` acknowledgements must have been confirmed. Confirmations and floors reported
+/// in the `excused` windows may be rolled back.
 pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, excused: &[TimeWindow]) -> Report {
     let mine = |op: &Operation| match op {
         Operation::NatsAck { stream: s, consumer: c, .. } | Operation::NatsFloor { stream: s, consumer: c } => {
@@ -78,12 +78,12 @@ fn message(sequence: u64) -> String {
     format!("message {sequence}")
 }
 
-/// What is known of the acknowledgement of a message.
+/// The confirmation times of one message's acknowledgement.
 #[derive(Clone, Copy)]
 struct Confirmed {
     /// When it was first confirmed.
     first_us: u64,
-    /// When it was first confirmed without excuse; the same unless that was undone.
+    /// When it was first confirmed outside the excused windows.
     binding_us: Option<u64>,
 }
 
@@ -107,10 +107,10 @@ fn is_excused(at_us: u64, excused: &[TimeWindow]) -> bool {
     excused.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
 }
 
-/// `(when, up to where)`: from when on everything that the consumer had been given up to a sequence was confirmed.
-/// What was given but never confirmed ends it. An excused confirmation whose message never came again counts once a later
-/// message was confirmed after it and without excuse: until then another server may tell where it stands, and has yet to learn
-/// of it.
+/// `(time, sequence)` pairs: from `time` on, every delivered message up to `sequence` was confirmed. The list stops at
+/// the first delivered message that was never confirmed. An excused confirmation whose message was never redelivered
+/// counts once a later message was confirmed after it, outside the excused windows: until then, a server that has not
+/// yet replicated it may report the floor.
 fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> Vec<(u64, u64)> {
     let mut deliveries: BTreeMap<u64, u64> = BTreeMap::new();
     for (sequence, _) in given {
@@ -135,7 +135,7 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
 
 impl Report {
     fn judge_redelivered(&mut self, given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) {
-        let (mut told, mut forgotten) = (BTreeSet::new(), BTreeSet::new());
+        let (mut reported, mut forgotten) = (BTreeSet::new(), BTreeSet::new());
         for (sequence, attempt) in given {
             let at_us = attempt.invoked.wall_us;
             let Some(confirmed) = confirmed.get(sequence).filter(|confirmed| confirmed.first_us < at_us) else {
@@ -143,15 +143,15 @@ impl Report {
             };
             if confirmed.binding_us.is_none_or(|binding_us| binding_us >= at_us) {
                 forgotten.insert(*sequence);
-            } else if told.insert(*sequence) {
+            } else if reported.insert(*sequence) {
                 self.redelivered.push(Anomaly::Redelivered { what: message(*sequence), at_us });
             }
         }
         self.forgotten = forgotten.len() as u64;
     }
 
-    /// A floor must not stay below what was confirmed before it was asked for, nor below a floor that was reported before.
-    /// One low answer is no loss: see [`STALE_ANSWERS`]. `last` is the floor after the final drain.
+    /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor. A
+    /// single low answer is not a loss: see [`STALE_ANSWERS`]. `last` is the floor after the final drain.
     fn judge_floors(&mut self, floors: &[Floor], prefixes: &[(u64, u64)], excused: &[TimeWindow], last: Option<u64>) {
         for (index, answer) in floors.iter().enumerate() {
             let known = prefixes[..prefixes.partition_point(|(since, _)| *since < answer.asked_us)].last();
@@ -193,14 +193,14 @@ impl Report {
     }
 }
 
-/// Where a consumer said that it stood.
+/// An ack floor that a consumer reported.
 struct Floor {
     asked_us: u64,
     answered_us: u64,
     floor: u64,
 }
 
-/// In the order in which they were asked for.
+/// The reported floors, in request order.
 fn floors(attempts: &[&Attempt]) -> Vec<Floor> {
     let floor = |attempt: &&Attempt| match (attempt.is_ok(), &attempt.reply, attempt.completed) {
         (true, Some(Reply::NatsFloor { floor }), Some(at)) => {
@@ -222,7 +222,7 @@ fn stays_below(before: u64, low: &Floor, later: &[Floor], last: Option<u64>) -> 
     u128::from(low_for_us) > STALE_ANSWERS.as_micros() || !caught_up && last.is_some_and(|last| last < before)
 }
 
-/// The floor of a consumer after everything was given out and acknowledged.
+/// A consumer's floor after all messages were delivered and acknowledged.
 fn final_floor(seen: &Observation, stream: &str, consumer: &str) -> Option<u64> {
     match seen {
         Observation::NatsConsumer { stream: s, consumer: c, floor, .. } if s == stream && c == consumer => Some(*floor),

@@ -1,4 +1,4 @@
-//! What the checker of consumers says of small histories.
+//! Tests of the consumer checker on small histories.
 
 use super::*;
 use crate::checkers::testing::{attempt, history, message as stored_message, stream as dump};
@@ -58,11 +58,12 @@ fn acknowledgement_confirmed_in_an_excused_time_may_be_undone_once() {
 }
 
 #[test]
-fn what_was_told_or_confirmed_in_an_excused_time_binds_once_it_was_not_undone() {
+fn excused_confirmation_becomes_binding_if_not_rolled_back() {
     let excused = [TimeWindow { from_us: 0, to_us: 18 }];
     let undone = vec![ack(1, 0, Outcome::Ok), floor(1, 10), floor(0, 20), ack(1, 30, Outcome::Ok)];
     assert_eq!(judge_excusing(undone, 1, end(0, 0), &excused).conclude(), Conclusion::Clean);
-    // Another server may tell where it stands before it has learned of the confirmation, but not once it goes on.
+    // Another server may report its floor before it has replicated the confirmation, but not after it has made
+    // progress.
     let not_yet_known = vec![ack(1, 0, Outcome::Ok), floor(0, 20), ack(2, 30, Outcome::Ok), floor(2, 40)];
     assert_eq!(judge_excusing(not_yet_known, 2, end(0, 0), &excused).conclude(), Conclusion::Clean);
     let not_undone = vec![ack(1, 0, Outcome::Ok), ack(2, 30, Outcome::Ok), floor(0, 40)];
@@ -78,7 +79,7 @@ fn message_whose_acknowledgement_is_unknown_may_come_again() {
 }
 
 #[test]
-fn message_in_the_stream_that_never_came_is_undelivered() {
+fn stored_message_never_received_is_undelivered() {
     for ended in [end(0, 0), end(1, 0)] {
         let report = judge(vec![ack(1, 0, Outcome::Ok)], 2, ended);
         assert!(matches!(&report.findings[..], [Anomaly::Undelivered { what }] if what == "message 2"));
@@ -86,10 +87,10 @@ fn message_in_the_stream_that_never_came_is_undelivered() {
 }
 
 #[test]
-fn floor_below_what_was_confirmed_or_told_before_went_back() {
+fn floor_below_confirmed_or_reported_floor_is_a_regression() {
     let below_confirmed = vec![ack(1, 0, Outcome::Ok), ack(2, 10, Outcome::Ok), floor(1, 20)];
-    let below_told = vec![ack(1, 0, Outcome::Ok), floor(7, 10), floor(6, 20)];
-    for attempts in [below_confirmed, below_told] {
+    let below_reported = vec![ack(1, 0, Outcome::Ok), floor(7, 10), floor(6, 20)];
+    for attempts in [below_confirmed, below_reported] {
         let report = judge(attempts, 1, end(0, 0));
         assert!(matches!(&report.floors[..], [Anomaly::FloorWentBack { .. }]), "{report:?}");
         assert!(matches!(report.conclude(), Conclusion::Found(_)));
@@ -123,7 +124,7 @@ fn floor_that_was_right_after_the_final_drain_was_a_stale_answer() {
 fn floor_waits_for_a_message_whose_first_delivery_was_lost() {
     let second = 1_000_000;
     let excused = [TimeWindow { from_us: 5 * second, to_us: 6 * second }];
-    // Message 2 comes again only when the next server is lost, which excuses its confirmation and nothing before.
+    // Message 2 is redelivered only when the next server is lost, which excuses its confirmation and nothing before.
     let waits = [ack(1, 0, Outcome::Ok), ack(3, second, Outcome::Ok)].into_iter();
     let waits = waits.chain([floor(1, 2 * second), floor(1, 4 * second + 900_000), ack(2, 5 * second, Outcome::Ok)]);
     let goes_on = waits.clone().chain([floor(3, 5 * second + 100_000)]).collect();
@@ -141,7 +142,7 @@ fn floor_asked_for_before_a_confirmation_may_lie_below_it() {
 }
 
 #[test]
-fn consumer_that_was_not_through_or_did_not_tell_proves_nothing() {
+fn lagging_or_silent_consumer_is_insufficient() {
     let waiting = judge(vec![ack(1, 0, Outcome::Unknown)], 1, end(0, 1));
     assert!(matches!(waiting.conclude(), Conclusion::Insufficient(_)));
     let silent = check(&history(vec![ack(1, 0, Outcome::Ok)], vec![stored_message(1, "a")], dump()), "S", "C", 0, &[]);

@@ -1,4 +1,4 @@
-//! What the JetStream checker says of small histories.
+//! Tests of the JetStream checker on small histories.
 
 use super::*;
 use crate::checkers::testing::{history, message as stored_message, publish, republish, stream};
@@ -53,7 +53,7 @@ fn unknown_publish_may_be_there_or_not() {
 }
 
 #[test]
-fn refused_or_unheard_of_message_is_a_phantom() {
+fn refused_or_unpublished_message_is_a_phantom() {
     for outcome in [Outcome::Failed, Outcome::Refused] {
         let report = judge(vec![publish("a", 0, outcome)], vec![stored_message(1, "a"), stored_message(2, "z")]);
         assert!(matches!(&report.findings[..], [Anomaly::Phantom { .. }, Anomaly::Phantom { .. }]), "{outcome:?}");
@@ -84,7 +84,7 @@ fn only_a_publish_wholly_within_the_span_was_without_quorum() {
 }
 
 #[test]
-fn a_duplicate_without_quorum_is_as_it_should_be_only_of_what_was_begun_before() {
+fn duplicate_ack_without_quorum_is_allowed_only_for_earlier_publish() {
     for (first, found) in [(8, 0), (12, 1)] {
         let publishes = vec![publish("a", first, Outcome::Unknown), republish("a", 20)];
         let history = history(publishes, vec![], stream());
@@ -94,7 +94,7 @@ fn a_duplicate_without_quorum_is_as_it_should_be_only_of_what_was_begun_before()
 }
 
 #[test]
-fn timeout_without_quorum_is_as_it_should_be() {
+fn timeout_without_quorum_is_allowed() {
     let history = history(vec![publish("a", 20, Outcome::Unknown)], vec![], stream());
     assert!(acked_without_quorum(&history, "S", &[TimeWindow { from_us: 10, to_us: 30 }]).is_empty());
 }

@@ -1,4 +1,4 @@
-//! Properties over random histories: what is clean stays clean, and whatever is broken into one is found.
+//! Property tests over random histories: clean histories pass, and every injected anomaly is found.
 
 use proptest::prelude::*;
 

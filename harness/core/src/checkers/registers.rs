@@ -1,18 +1,19 @@
-//! Registers of a PostgreSQL as they were read, against the versions whose writes were acknowledged before.
+//! Checks reads of PostgreSQL registers against the versions that were acknowledged before them.
 //!
-//! Each register has one writer, whose versions rise, and a late write never sets one back. So whoever reads it has to see the last
-//! version that was acknowledged before the read began, or a later one: a write under way, or of unknown outcome, may be there or not.
-//! The same client writes and reads a register, so its own clock tells what came first, also where the wall clock is set back.
+//! Each register has one writer with increasing versions, and a late write never lowers the version. So a read must see
+//! the last version that was acknowledged before the read began, or a later one: a write in flight or with unknown
+//! outcome may or may not be visible. The same client writes and reads a register, so its monotonic clock gives the
+//! order, even if the wall clock is set back.
 
 use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{Attempt, History, Operation, Reply};
 
-/// What became of the reads.
+/// The result of checking the reads.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
-    /// Reads that were begun after a write of their register was acknowledged, and answered.
+    /// Answered reads that began after a write to their register was acknowledged.
     pub reads: u64,
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
@@ -27,9 +28,9 @@ impl Report {
 /// The writes of one register.
 #[derive(Default)]
 struct Writes {
-    /// When each was acknowledged, and the highest version that was by then. In order of time.
+    /// The time of each acknowledgement and the highest version acknowledged by then, in chronological order.
     acknowledged: Vec<(u64, u64)>,
-    /// Every version that anybody tried to write, and whether it was refused each time.
+    /// Every attempted version, and whether all its attempts were refused.
     refused: BTreeMap<u64, bool>,
 }
 
@@ -57,7 +58,7 @@ impl Writes {
     }
 }
 
-/// Judges every read of a register. Fewer than `needed` of them after an acknowledged write show nothing.
+/// Judges every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
     let (writes, mut report) = (writes(history), Report::default());
     let nothing = Writes::default();
@@ -134,16 +135,16 @@ mod tests {
             (vec![(1, 0, Ok), (2, 10, Ok)], 12, Some(2), true),
             // Nothing was acknowledged yet.
             (vec![(1, 0, Ok)], 2, None, true),
-            // Nobody knows whether the second one was done: now, later or never.
+            // The second write may take effect now, later or never.
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, Some(1), true),
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, Some(2), true),
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, None, false),
             // A later one that was acknowledged covers it.
             (vec![(1, 0, Unknown), (2, 10, Ok)], 20, Some(1), false),
-            // The server said that it had not done the second one.
+            // The server rejected the second write.
             (vec![(1, 0, Ok), (2, 10, Failed)], 20, Some(1), true),
             (vec![(1, 0, Ok), (2, 10, Failed)], 20, Some(2), false),
-            // Nobody wrote this.
+            // This version was never written.
             (vec![(1, 0, Ok)], 20, Some(9), false),
         ] {
             let attempts = writes.iter().map(|(version, begin, outcome)| write(*version, *begin, *outcome));
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stale_read_tells_both_versions() {
+    fn stale_read_reports_both_versions() {
         let report = judge(vec![write(1, 0, Outcome::Ok), write(2, 10, Outcome::Ok), read(Some(1), 20)]);
         let stale = Anomaly::StaleRead { what: "register r".into(), confirmed: 2, found: Some(1), at_us: 25 };
         assert_eq!(report.findings, [stale]);
@@ -170,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_without_an_answer_show_nothing() {
+    fn unanswered_reads_are_insufficient() {
         let silent = Attempt { outcome: Outcome::Unknown, reply: None, ..read(None, 20) };
         let history = History { attempts: vec![write(1, 0, Outcome::Ok), silent], observations: vec![] };
         assert!(matches!(check(&history, 1).conclude(), Conclusion::Insufficient(_)));

@@ -1,19 +1,19 @@
-//! Acknowledged writes to etcd against the revisions in which their keys were read: by a linearizable read of another member right
-//! after, and in the end. Every key is written once, so that there is one right answer. Keys that are gone in the end are for
-//! [`writes`](super::writes) to tell.
+//! Checks acknowledged etcd writes against the revisions at which their keys were read: by a linearizable read from
+//! another member right after the write, and in the final dump. Every key is written once, so there is one correct
+//! answer. [`writes`](super::writes) reports keys that are missing from the final dump.
 
 use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{History, Observation, Operation, Reply, Stamp};
 
-/// What became of the revisions.
+/// The result of checking the revisions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
     pub acknowledged: u64,
-    /// Reads that were begun after their key was acknowledged, and answered.
+    /// Answered reads that began after the write of their key was acknowledged.
     pub reads: u64,
-    /// One for each key that was read otherwise.
+    /// One for each key that was read at another revision, or not found.
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
 }
@@ -24,7 +24,7 @@ impl Report {
     }
 }
 
-/// Judges every read of a key whose write was acknowledged. Fewer than `needed` of them show nothing.
+/// Judges every read of a key whose write was acknowledged. Fewer than `needed` reads are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
     let written = acknowledged(history);
     let mut report = Report { acknowledged: written.len() as u64, ..Report::default() };
@@ -101,9 +101,9 @@ mod tests {
             (10, Some(3), Some(7), 1),
             (10, Some(7), Some(3), 1),
             (10, Some(3), Some(3), 1),
-            // Begun before the write was acknowledged, it may have come first.
+            // The read began before the write was acknowledged, so it may precede it.
             (2, None, Some(7), 0),
-            // Gone in the end: another checker tells that.
+            // Missing from the final dump: another checker reports that.
             (10, Some(7), None, 0),
         ] {
             let history =
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn without_reads_nothing_is_shown() {
+    fn history_without_reads_is_insufficient() {
         let history = history(vec![put("a", 7, 0)], vec![seen("a", Some(7))], Dump::Etcd);
         assert!(matches!(check(&history, 1).conclude(), Conclusion::Insufficient(_)));
         assert_eq!(check(&history, 0).conclude(), Conclusion::Clean);

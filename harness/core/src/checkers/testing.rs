@@ -1,8 +1,8 @@
-//! Short ways to write a history in a test.
+//! Helpers for building histories in tests.
 
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply, Stamp};
 
-/// An attempt of client `c` that begins at `begin` and ends at `end` microseconds; no end, no completion.
+/// An attempt of client `c` from `begin` to `end` microseconds. Without `end` it never completes.
 pub fn attempt(op: Operation, begin: u64, end: Option<u64>, outcome: Outcome, reply: Option<Reply>) -> Attempt {
     let stamp = |us| Stamp { mono_us: us, wall_us: us };
     Attempt {
@@ -37,7 +37,7 @@ pub fn publish(msg_id: &str, begin: u64, outcome: Outcome) -> Attempt {
     attempt(op, begin, Some(begin + 5), outcome, reply)
 }
 
-/// The same, acknowledged as one that is there already.
+/// A publish that is acknowledged as a duplicate.
 pub fn republish(msg_id: &str, begin: u64) -> Attempt {
     let reply = Some(Reply::NatsPublish { sequence: begin, duplicate: true });
     Attempt { reply, ..publish(msg_id, begin, Outcome::Ok) }

@@ -1,13 +1,13 @@
-//! The sum of all accounts of a PostgreSQL, while transactions move amounts between them.
+//! Checks that the sum of all PostgreSQL accounts stays constant while transactions transfer amounts between them.
 //!
-//! Whatever became of a transfer, the sum stays: it is there as a whole or not at all, in every read and on every server. That also holds
-//! where a replica takes over without the last transfers, so that no loss that a contract allows excuses another sum. Unknown outcomes
-//! need no care for the same reason.
+//! Transfers are atomic, so the sum is the same in every read and on every server, whatever their outcome. That also
+//! holds if a replica is promoted without the last transfers, so no data loss that a contract allows excuses a
+//! different sum. For the same reason, unknown outcomes need no special handling.
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{History, Operation, Reply};
 
-/// What the reads of all accounts have shown.
+/// The result of checking the sums.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
     /// Reads of all accounts that were answered.
@@ -24,8 +24,8 @@ impl Report {
     }
 }
 
-/// Judges every read of all accounts. With fewer than `needed` of them, or of acknowledged transfers, nothing is shown: a sum of
-/// accounts that nobody touches is always right.
+/// Judges every read of all accounts. Fewer than `needed` reads or acknowledged transfers are insufficient: without
+/// transfers the sum is trivially correct.
 pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();
     for attempt in history.attempts.iter().filter(|attempt| attempt.is_ok()) {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn accounts_that_nobody_touches_show_nothing() {
+    fn history_without_transfers_or_reads_is_insufficient() {
         let untouched = judge(vec![transfer(0, Outcome::Failed), total(800, 10)], 1);
         assert!(matches!(untouched.conclude(), Conclusion::Insufficient(reasons) if reasons.len() == 1));
         let unread = judge(vec![transfer(0, Outcome::Ok)], 1);

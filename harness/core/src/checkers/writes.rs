@@ -1,8 +1,8 @@
-//! Acknowledged writes to Redis, PostgreSQL or etcd against the values read back.
+//! Checks acknowledged writes to Redis, PostgreSQL or etcd against the values read back.
 //!
-//! Of Redis, plain writes and writes that `WAIT` confirmed are judged apart: asynchronous replication may lose the former on a
-//! failover (Redis Cluster specification, "Write safety"), and it is for the contract to say how many. A `WAIT` that
-//! too few replicas answered leaves a plainly acknowledged write.
+//! For Redis, plain writes and writes confirmed by `WAIT` are judged separately: asynchronous replication may lose
+//! plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract sets how many. A write
+//! whose `WAIT` too few replicas answered counts as plain.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,35 +12,36 @@ use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
 
-/// What a history must hold before its cleanness means anything.
+/// The minimum number of writes for a history to count as clean.
 #[derive(Clone, Copy, Debug)]
 pub struct Needs {
-    /// Plainly acknowledged writes, at the least.
+    /// Minimum number of plain acknowledged writes.
     pub plain: u64,
-    /// Writes confirmed by `WAIT`, at the least.
+    /// Minimum number of writes confirmed by `WAIT`.
     pub waited: u64,
 }
 
-/// What became of the writes.
+/// The result of checking the writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
     /// Acknowledged without a confirmed `WAIT`.
     pub plain: Tally,
-    /// Acknowledged, and confirmed by as many replicas as asked for.
+    /// Acknowledged, and confirmed by the requested number of replicas.
     pub waited: Tally,
     pub failed: u64,
     pub unknown: u64,
-    /// Acknowledged writes whose key could not be read back: neither there nor lost.
+    /// Acknowledged writes whose key could not be read back: neither present nor lost.
     pub unread: u64,
     pub lost_plain: Vec<Anomaly>,
     pub lost_waited: Vec<Anomaly>,
-    /// Values that nobody wrote, or that the system had refused.
+    /// Values that were never written, or whose write the system refused.
     pub phantoms: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
 }
 
 impl Report {
-    /// Leaves out what is lost and was acknowledged in one of these times: it counts neither as lost nor as acknowledged.
+    /// Excludes lost writes that were acknowledged in one of these windows: they count neither as lost nor as
+    /// acknowledged.
     pub fn excuse(&mut self, times: &[TimeWindow]) {
         for (tally, lost) in [(&mut self.plain, &mut self.lost_plain), (&mut self.waited, &mut self.lost_waited)] {
             let before = lost.len();
@@ -79,8 +80,8 @@ pub fn check(history: &History, needs: Needs) -> Report {
     report
 }
 
-/// A write as it was asked for: the key, the value, and how many replicas were waited for.
-fn asked(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
+/// A write's key, value, and number of replicas to wait for.
+fn write_arguments(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
     match operation {
         Operation::RedisWrite { key, value, wait } => Some((key, value, *wait)),
         Operation::PostgresInsert { key, value } | Operation::EtcdPut { key, value } => Some((key, value, None)),
@@ -88,7 +89,7 @@ fn asked(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
     }
 }
 
-/// Where the history's client wrote to.
+/// The kind of store that the history's client wrote to.
 fn dump(history: &History) -> Dump {
     let of = |attempt: &Attempt| match attempt.op {
         Operation::PostgresInsert { .. } => Some(Dump::Postgres),
@@ -98,7 +99,7 @@ fn dump(history: &History) -> Dump {
     history.attempts.iter().find_map(of).unwrap_or(Dump::Redis)
 }
 
-/// One write with what its operation said.
+/// One write attempt with its value.
 struct Write<'a> {
     attempt: &'a Attempt,
     value: &'a str,
@@ -120,7 +121,7 @@ impl Write<'_> {
 fn writes_by_key(history: &History) -> BTreeMap<&str, Vec<Write<'_>>> {
     let mut by_key: BTreeMap<&str, Vec<Write<'_>>> = BTreeMap::new();
     for attempt in &history.attempts {
-        if let Some((key, value, wait)) = asked(&attempt.op) {
+        if let Some((key, value, wait)) = write_arguments(&attempt.op) {
             let write = Write { attempt, value, confirmed: confirmed(attempt, wait) };
             by_key.entry(key).or_default().push(write);
         }
@@ -173,8 +174,8 @@ impl Report {
         }
     }
 
-    /// The key may hold any value that no acknowledged write surely replaced: an acknowledged write is lost where the
-    /// value there was surely written before it, or where nothing is there that could have come after it.
+    /// The key may hold any value that no acknowledged write definitely replaced. An acknowledged write is lost if the
+    /// key is missing, or if the value found was definitely written before it.
     fn judge_key(&mut self, key: &str, writes: &[Write<'_>], found: Option<&str>) {
         let source = found.map(|value| (value, writes.iter().find(|write| write.value == value)));
         if let Some((value, None)) = source {

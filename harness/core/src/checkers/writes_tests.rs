@@ -1,4 +1,4 @@
-//! What the checker of writes says of small histories.
+//! Tests of the write checker on small histories.
 
 use super::*;
 use crate::checkers::testing::{attempt, history, set, set_wait, value};
@@ -33,7 +33,7 @@ fn confirmed_loss_is_found_whatever_share_is_allowed() {
 }
 
 #[test]
-fn wait_that_nobody_answered_is_a_plain_write() {
+fn wait_without_replicas_is_a_plain_write() {
     let report = judge(vec![set_wait("a", "1", 0, 0)], vec![value("a", None)]);
     assert_eq!((report.plain, report.waited), (Tally { acked: 1, lost: 1 }, Tally::default()));
 }
@@ -56,7 +56,7 @@ fn refused_write_that_is_there_is_a_phantom() {
 }
 
 #[test]
-fn value_or_key_that_nobody_wrote_is_a_phantom() {
+fn unwritten_value_or_key_is_a_phantom() {
     let report = judge(vec![set("a", "1", 0, Outcome::Ok)], vec![value("a", Some("9")), value("z", Some("1"))]);
     assert_eq!(report.phantoms.len(), 2);
     assert_eq!(report.plain.lost, 0);

@@ -1,4 +1,5 @@
-//! What was done to a cluster and what was seen of it then. Times are in microseconds since 1970.
+//! Checks of evictions, quorums, drains and steady state, from recorded observations. Times are in microseconds since
+//! 1970.
 
 use crate::check::{Check, CheckResult, Metric, Situation, Unit};
 use crate::checkers::{Counted, Shortfall};
@@ -6,14 +7,14 @@ use crate::finding::Finding;
 use crate::names;
 use serde::{Deserialize, Serialize};
 
-/// Did a budget grant evictions that it allows, and refuse one more?
+/// Checks that a disruption budget grants the evictions it allows and refuses one more.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evictions {
-    /// Of the workload's budget.
+    /// The check of the workload's disruption budget.
     pub check: Check,
     /// Pods of the workload, all of which were ready.
     pub replicas: u32,
-    /// How many the budget allows at once.
+    /// How many concurrent evictions the budget allows.
     pub limit: u32,
     /// In the order in which they were requested.
     pub requested: Vec<Eviction>,
@@ -35,7 +36,7 @@ pub struct Eviction {
     pub refused: Option<String>,
 }
 
-/// What had not come to be when its time was over.
+/// A condition that was still unmet at its deadline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Late {
     pub at_us: u64,
@@ -43,8 +44,8 @@ pub struct Late {
 }
 
 impl Evictions {
-    /// That what is allowed was granted, that one more was refused, and that the pods came back. Where the budget lets all pods go,
-    /// there is none whose eviction could be refused, and where it lets none go, none whose eviction could be granted.
+    /// Checks that allowed evictions were granted, one more was refused, and the pods became ready again. No refusal is
+    /// expected if the budget allows evicting all pods, and no grant if it allows none.
     pub fn check(&self) -> Vec<CheckResult> {
         let granted: Vec<&Eviction> = self.requested.iter().filter(|one| one.refused.is_none()).collect();
         let refusal = self.requested.iter().find_map(|one| one.refused.clone());
@@ -66,7 +67,7 @@ impl Evictions {
         };
 
         let check = self.check.named(names::EVICTION_GRANTED);
-        // A budget that lets no pod go grants nothing, and that is right.
+        // A budget that allows no evictions correctly grants none.
         let grants = (limit > 0 || one_too_many.is_some()).then(|| match (self.requested.first(), one_too_many) {
             (None, _) => check.unknown(too_few()),
             (_, Some(at_ms)) => check.broken(finding()).at(at_ms),
@@ -88,17 +89,17 @@ impl Evictions {
     }
 }
 
-/// Did every eviction leave a quorum ready?
+/// Checks that every eviction left a quorum ready.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quorum {
     pub check: Check,
-    /// How many members there are when all is well.
+    /// The number of members in steady state.
     pub members: u32,
-    /// How few may be ready.
+    /// The minimum number of ready members.
     pub quorum: u32,
-    /// What was done meanwhile, in the order in which it began.
+    /// The disruptions during the observation, by start time.
     pub disruptions: Vec<Began>,
-    /// The first moment, and each at which something changed.
+    /// The initial state and every change.
     pub seen: Vec<Members>,
 }
 
@@ -113,7 +114,7 @@ pub struct Began {
 pub struct Members {
     pub at_us: u64,
     pub ready: u32,
-    /// Those that had just begun to leave.
+    /// Members that had just started terminating.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub leaving: Vec<String>,
 }
@@ -150,10 +151,10 @@ impl Quorum {
     }
 }
 
-/// Was a node drained in its time?
+/// Checks that a node was drained within its time limit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drain {
-    /// Of the node.
+    /// The check whose subject is the node.
     pub check: Check,
     pub limit_us: u64,
     pub from_us: u64,
@@ -168,7 +169,7 @@ pub enum DrainResult {
         evicted: usize,
         refusals: u64,
     },
-    /// What was left on it.
+    /// Pods remained on the node.
     NotEmpty {
         left: String,
     },
@@ -197,20 +198,20 @@ impl Drain {
     }
 }
 
-/// Was the system in its steady state again in time?
+/// Checks that the system returned to its steady state in time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SteadyState {
     pub check: Check,
     pub from_us: u64,
     pub limit_us: u64,
-    /// What it lacked, whenever that changed.
+    /// The unmet condition, recorded whenever it changed.
     pub seen: Vec<UnmetCondition>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnmetCondition {
     pub at_us: u64,
-    /// Empty where it lacked nothing.
+    /// Empty if all conditions were met.
     pub what: String,
 }
 

@@ -1,4 +1,4 @@
-//! What evictions, drains and steady states come to.
+//! Tests of the eviction, drain and steady-state checks.
 
 use super::*;
 use crate::check::{Outcome, Subject};
@@ -40,7 +40,7 @@ fn both_a_grant_and_a_refusal_must_be_seen() {
 }
 
 #[test]
-fn no_refusal_is_expected_where_all_pods_may_go() {
+fn no_refusal_is_expected_if_all_pods_may_be_evicted() {
     let outcomes = |granted: &[u64], replicas| {
         let results = Evictions { replicas, ..evictions(granted, false, 1) }.check().into_iter();
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
@@ -51,7 +51,7 @@ fn no_refusal_is_expected_where_all_pods_may_go() {
 }
 
 #[test]
-fn no_grant_is_expected_where_no_pod_may_go() {
+fn no_grant_is_expected_if_no_pod_may_be_evicted() {
     let outcomes = |granted: &[u64], refused| {
         let results = evictions(granted, refused, 0).check().into_iter();
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
@@ -64,7 +64,7 @@ fn no_grant_is_expected_where_no_pod_may_go() {
 }
 
 #[test]
-fn an_eviction_too_many_has_its_moment() {
+fn excess_eviction_records_its_time() {
     let results = evictions(&[1_000_000, 1_400_000], false, 1).check();
     let expected = Finding::Evictions {
         granted: 2,
@@ -79,7 +79,7 @@ fn an_eviction_too_many_has_its_moment() {
 }
 
 #[test]
-fn pods_that_do_not_come_back_have_the_end_of_their_time() {
+fn unrecovered_pods_are_reported_at_the_deadline() {
     let late = Late { at_us: 7_000_000, message: "2/3 ready".into() };
     let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
     assert_eq!(results[2].outcome, Outcome::Broken);
@@ -103,10 +103,10 @@ fn quorum(seen: &[(u64, u32, &str)]) -> Quorum {
 }
 
 #[test]
-fn only_what_an_eviction_left_counts_for_a_quorum() {
+fn quorum_is_judged_only_at_evictions() {
     for (seen, outcome) in [
         (&[(0, 3, ""), (5, 2, "n-0")][..], Outcome::Held),
-        // It failed by itself later.
+        // A member failed later, without an eviction.
         (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "")], Outcome::Held),
         (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "n-1")], Outcome::Broken),
         (&[(0, 2, ""), (5, 1, "n-0")], Outcome::Broken),
@@ -117,7 +117,7 @@ fn only_what_an_eviction_left_counts_for_a_quorum() {
 }
 
 #[test]
-fn a_lost_quorum_has_the_moment_of_the_eviction_and_what_was_done_then() {
+fn lost_quorum_records_eviction_time_and_disruption() {
     let result = quorum(&[(0, 3, ""), (2_000_000, 2, "n-0"), (13_300_000, 1, "n-1"), (20_000_000, 0, "")]).check();
     let expected = Finding::Members {
         ready: 1,
@@ -133,7 +133,7 @@ fn a_lost_quorum_has_the_moment_of_the_eviction_and_what_was_done_then() {
 }
 
 #[test]
-fn a_drain_that_does_not_end_has_the_end_of_its_time() {
+fn unfinished_drain_is_reported_at_the_deadline() {
     let drain = |result| Drain {
         check: check("drain-completes"),
         limit_us: 120_000_000,

@@ -1,4 +1,4 @@
-//! Everything that results are made from. Times are in microseconds since 1970.
+//! The inputs from which check results are computed. Times are in microseconds since 1970.
 
 use super::disruption::{Drain, Evictions, Quorum, SteadyState};
 use crate::check::{Check, CheckResult};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// An input with the files of the histories that it is about: a line of a scenario's `check-inputs.jsonl.gz`.
+/// A check input with the history files that it refers to: one line of a scenario's `check-inputs.jsonl.gz`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SavedInput {
     /// Names of files in the scenario's folder, by client.
@@ -20,8 +20,8 @@ pub struct SavedInput {
     pub input: CheckInput,
 }
 
-/// What can be checked: histories, or what a scenario saw and put into the input. The kind is the key of the object and no
-/// field within it: serde cannot read numbers as keys of a map where it first has to look for such a field.
+/// The input of a check: a reference to histories, or a scenario's own observations. Externally tagged, because serde
+/// cannot read numeric map keys inside an internally tagged enum.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CheckInput {
@@ -69,61 +69,61 @@ impl CheckInput {
     }
 }
 
-/// What may be lost.
+/// The allowed loss of writes.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Allowance {
-    /// Of acknowledged writes.
+    /// Percentage of acknowledged writes.
     pub plain_percent: f64,
-    /// Of writes that a replica acknowledged too.
+    /// Number of writes that a replica also acknowledged.
     pub replicated: u64,
 }
 
-/// Are acknowledged writes to Redis there, and nothing else?
+/// Checks that acknowledged writes are present, and that there are no phantom values.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Writes {
     pub check: Check,
     pub client: String,
-    /// Acknowledgements of replicas must have been seen: without one, "none was lost" says nothing.
+    /// Requires acknowledgements by replicas: without any, "none was lost" is vacuous.
     pub has_replicas: bool,
     pub allowance: Allowance,
-    /// What was acknowledged in these times may be lost besides.
+    /// Writes acknowledged in these windows may be lost in addition to the allowance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<TimeWindow>,
 }
 
-/// Are acknowledged messages there once and in order?
+/// Checks that acknowledged messages are stored once and in order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Messages {
     pub check: Check,
     pub client: String,
     pub stream: String,
-    /// What was acknowledged in these times may be lost.
+    /// Messages acknowledged in these windows may be lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<TimeWindow>,
 }
 
-/// Did a durable consumer go on where it was?
+/// Checks that a durable consumer kept its position.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Consumer {
     pub check: Check,
     pub client: String,
     pub stream: String,
     pub consumer: String,
-    /// What was confirmed in these times may have been undone.
+    /// Acknowledgements confirmed in these windows may be rolled back.
     pub excused: Vec<TimeWindow>,
 }
 
-/// Did every accepted job end once, and run no more often than it had to?
+/// Checks that every accepted job completed once and was not rerun unnecessarily.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Jobs {
     pub check: Check,
     pub client: String,
-    /// When faults may have cut off runs; absent where that is not known.
+    /// Windows in which faults may have interrupted runs; absent if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub faults: Option<Vec<TimeWindow>>,
 }
 
-/// Was a client served within its budget?
+/// Checks that a client's unavailability stayed within its limit.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Unavailability {
     pub check: Check,
@@ -131,50 +131,50 @@ pub struct Unavailability {
     /// The groups of operations that count, or all operations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub groups: Option<Vec<OperationGroup>>,
-    /// Times without success that begin within it count.
+    /// Only periods of unavailability that begin in this window count.
     pub window: TimeWindow,
     pub limit_us: u64,
-    /// The metric that the longest of them is.
+    /// The name of the metric that records the longest period.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metric: Option<String>,
-    /// Where members were ready, to be compared with what DNS told the client.
+    /// Addresses of the ready members, to compare with the client's DNS lookups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodAddress>,
 }
 
-/// Did servers cut few enough requests, whose outcome their client then does not know?
+/// Checks the number of requests that servers cut off, leaving their outcome unknown to the client.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Cuts {
     pub check: Check,
     pub client: String,
-    /// Requests that begin within it count.
+    /// Only requests that begin in this window count.
     pub window: TimeWindow,
     pub limit: u64,
 }
 
-/// Did few enough requests fail?
+/// Checks the share of failed requests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Failures {
     pub check: Check,
     pub client: String,
     pub group: OperationGroup,
-    /// Requests that begin within it count.
+    /// Only requests that begin in this window count.
     pub window: TimeWindow,
     pub limit_percent: f64,
 }
 
-/// Did requests end in time? 99 of 100 have to.
+/// Checks the 99th percentile of request latency.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Latency {
     pub check: Check,
     pub client: String,
     pub group: OperationGroup,
-    /// Requests that begin within it count.
+    /// Only requests that begin in this window count.
     pub window: TimeWindow,
     pub limit_us: u64,
 }
 
-/// Was no publish acknowledged where there was no quorum?
+/// Checks that no publish was acknowledged without a quorum.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Refusals {
     pub check: Check,
@@ -183,7 +183,7 @@ pub struct Refusals {
     pub window: TimeWindow,
 }
 
-/// Did no request of this group succeed in a time without a quorum?
+/// Checks that no request of this group succeeded without a quorum.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NeedsQuorum {
     pub check: Check,
@@ -192,24 +192,24 @@ pub struct NeedsQuorum {
     pub window: TimeWindow,
 }
 
-/// Was everything read in the revision in which an etcd had acknowledged it?
+/// Checks that every key was read at the revision at which etcd acknowledged it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Revisions {
     pub check: Check,
     pub client: String,
 }
 
-/// Did a PostgreSQL show every transaction as a whole, and all that it had acknowledged?
+/// Checks that PostgreSQL transactions were atomic, and visible once acknowledged.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Transactions {
     pub check: Check,
     pub client: String,
-    /// Acknowledged transactions may be lost with a primary: then only their wholeness is checked.
+    /// Acknowledged transactions may be lost with a primary: then only atomicity is checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_lose: bool,
 }
 
-/// What a client uses.
+/// The kind of service that a client uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Service {
@@ -218,7 +218,7 @@ pub enum Service {
     Etcd,
     Nats,
     Jobs,
-    /// Any Service: whoever answers is well.
+    /// Any Service: every response counts as a success.
     Any,
 }
 
@@ -226,17 +226,17 @@ pub enum Service {
 pub struct LoadClient {
     pub name: String,
     pub uses: Service,
-    /// Replicas are promised, so they have to confirm some of what is written.
+    /// Replicas are promised, so they have to confirm some of the writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replicas: bool,
 }
 
-/// In runs that were recorded before it could be set.
+/// The value for runs that were recorded before `pause_us` existed.
 fn default_pause() -> u64 {
     1_000_000
 }
 
-/// Did the same clients without any fault see nothing that a fault could be blamed for?
+/// Checks that the same clients, without a fault, saw no anomaly that could be blamed on a fault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadControl {
     pub clients: Vec<LoadClient>,
@@ -247,28 +247,28 @@ pub struct LoadControl {
     pub consumer: String,
 }
 
-/// Is everything back that was lost?
+/// Checks that the test dataset was fully restored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dataset {
     pub check: Check,
     pub read: Read,
 }
 
-/// What a store was seen to hold at last.
+/// The result of the last read of a store.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Read {
-    /// Beside what it held before.
+    /// The contents, paired with the earlier contents.
     Compared(Compared),
-    /// It could not be read.
+    /// The store could not be read.
     Unreadable { message: String },
 }
 
 impl Read {
-    /// How it differs from what was there before; an error where it could not be read.
+    /// Compares the contents with the earlier contents.
     ///
     /// # Errors
-    /// What the client said that could not read it.
+    /// The client's error message, if the store could not be read.
     pub fn compare(&self) -> Result<DatasetComparison, &str> {
         match self {
             Self::Unreadable { message } => Err(message),
@@ -277,7 +277,7 @@ impl Read {
     }
 }
 
-/// For progress: how what was read differs.
+/// Formats the differences for progress output.
 impl fmt::Display for Read {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.compare() {
@@ -290,7 +290,7 @@ impl fmt::Display for Read {
 impl Dataset {
     pub fn check(&self) -> CheckResult {
         match self.read.compare() {
-            // Whether that is the store's fault, what else is checked of it says.
+            // The store's other checks determine whether the store is at fault.
             Err(message) => self.check.unknown(Finding::message(message)),
             Ok(comparison) if comparison.is_same() => self.check.held(Finding::Dataset(comparison)),
             Ok(comparison) => self.check.broken(Finding::Dataset(comparison)),

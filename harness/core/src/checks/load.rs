@@ -1,4 +1,4 @@
-//! What stores and pipelines owe their clients, from the clients' histories; and the same clients without a fault.
+//! Checks of stores and pipelines from their clients' histories, and the control: the same clients without a fault.
 
 use super::input::{
     Consumer, Cuts, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions,
@@ -12,15 +12,15 @@ use crate::checkers::{
 };
 use crate::finding::{Allowed, Finding};
 use crate::history::Reply;
-use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as Came};
+use crate::history::{Attempt, History, Operation, OperationGroup, Outcome as OperationOutcome};
 use crate::names;
 use crate::timeline::around;
 use crate::verdict::Control;
 
-/// Fewer operations than this show nothing.
+/// Fewer operations than this are insufficient.
 const NEEDED: u64 = 20;
 
-/// Publishes that must have been refused, so that it can be said what becomes of one.
+/// The minimum number of refused publishes for a conclusive result.
 pub const REFUSALS_NEEDED: u64 = 5;
 
 /// Operations shown on each side of the moment at which a promise was broken.
@@ -30,14 +30,14 @@ fn no_history(client: &str) -> Finding {
     Finding::insufficient(Shortfall::NoHistory { client: client.to_owned() })
 }
 
-/// A moment with the operations around it: those of a group, or of all.
+/// A moment with the surrounding operations, optionally limited to one group.
 fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationGroup>) -> Moment {
     let concerned = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
     let operations = around(history, at_us, EACH_SIDE, concerned);
     Moment { at_ms: at_us / 1000, client: Some(client.to_owned()), group: group.cloned(), operations }
 }
 
-/// Adds the first moment that the anomalies tell, where the result is broken.
+/// Adds the time of the earliest anomaly to a broken result.
 fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
     let first = anomalies.iter().filter_map(Anomaly::at_us).min().filter(|_| result.is_broken());
     match first {
@@ -47,7 +47,7 @@ fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[A
 }
 
 impl Writes {
-    /// What replicas acknowledged is checked where there are any.
+    /// Replicated writes are checked only if the store has replicas.
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let [replicated, acknowledged, unknown] = self.results(history);
         let replicated = self.has_replicas.then_some(replicated);
@@ -103,7 +103,7 @@ impl Writes {
     }
 }
 
-/// What a checker concluded, as a result.
+/// Converts a checker's conclusion to a check result.
 fn concluded(
     check: &crate::check::Check,
     (history, client): (&History, &str),
@@ -162,7 +162,7 @@ impl Unavailability {
             false => availability::check(history, from_us, to_us, 0, concerned),
         };
         let (group, worst) = report.worst();
-        // A client that was not trying has seen no unavailability, however long it lasted.
+        // A client that sent no requests observed no unavailability, however long it lasted.
         if !report.insufficient.is_empty() {
             return self.check.unknown(Finding::Insufficient { reasons: report.insufficient.clone() });
         }
@@ -172,7 +172,7 @@ impl Unavailability {
         }
         let (us, limit_us) = (worst.longest_gap.length_us(), self.limit_us);
         let (client, group_named) = match group {
-            // One client asks many of them, and each has a name that people know.
+            // One client queries many Services, so report the Service's name.
             Some(OperationGroup::Service(name)) => (name.clone(), None),
             _ => (self.client.clone(), group.cloned()),
         };
@@ -192,8 +192,8 @@ impl Unavailability {
     }
 }
 
-/// The share of requests that fail counts over this time at the most: what happens to one Service must not be made little by a
-/// disruption that goes on elsewhere. In microseconds.
+/// The longest window over which the share of failed requests is computed, so that a long disruption elsewhere does not
+/// dilute the failures of one Service. In microseconds.
 const SHARE_OVER_US: u64 = 15_000_000;
 
 impl Failures {
@@ -202,10 +202,10 @@ impl Failures {
         let requests = |it: &Attempt| it.group.as_ref() == Some(&self.group);
         let worst = availability::worst_share(history, self.window, SHARE_OVER_US, NEEDED, requests);
         let availability::Share { failed, of: all } = worst;
-        // A single failure of few requests is more than a small share, and tells nothing of it.
-        let tells =
+        // A single failure among few requests exceeds a small limit but is not significant.
+        let significant_sample =
             if failed == 1 && self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
-        let needed = NEEDED.max(tells);
+        let needed = NEEDED.max(significant_sample);
         if all < needed {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: all, needed };
             return self.check.unknown(Finding::insufficient(shortfall));
@@ -227,14 +227,14 @@ impl Failures {
     }
 }
 
-/// How long a node may go on sending connections to a pod that was told to end, in microseconds: kube-proxy writes its rules once a second
-/// at most (`minSyncPeriod`), and hears of the pod after its kubelet.
-const SERVICE_FOLLOWS_US: u64 = 1_500_000;
+/// How long a node may keep routing connections to a terminating pod, in microseconds: kube-proxy syncs its rules at
+/// most once a second (`minSyncPeriod`), and learns of the termination after the kubelet.
+const ENDPOINT_PROPAGATION_US: u64 = 1_500_000;
 
-/// Whether failures at these times, in their order, come in bursts of which none is longer than that.
+/// Whether failures at these sorted times form bursts that each last at most [`ENDPOINT_PROPAGATION_US`].
 pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
-    let mut bursts = times_us.chunk_by(|one, next| next - one <= SERVICE_FOLLOWS_US / 2);
-    bursts.all(|burst| burst[burst.len() - 1] - burst[0] <= SERVICE_FOLLOWS_US)
+    let mut bursts = times_us.chunk_by(|one, next| next - one <= ENDPOINT_PROPAGATION_US / 2);
+    bursts.all(|burst| burst[burst.len() - 1] - burst[0] <= ENDPOINT_PROPAGATION_US)
 }
 
 impl Cuts {
@@ -294,7 +294,8 @@ impl Refusals {
 }
 
 impl NeedsQuorum {
-    /// What ends after the window may have found the quorum again, and what nobody has received shows nothing.
+    /// Ignores requests that completed after the window, when the quorum may have been back, and those that were
+    /// refused or definitely failed.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
         let tried = |attempt: &&Attempt| {
@@ -302,7 +303,7 @@ impl NeedsQuorum {
             attempt.group.as_ref() == Some(&self.group) && (self.window.from_us..=self.window.to_us).contains(&began)
         };
         let is_in_time = |attempt: &&Attempt| attempt.completed.is_some_and(|at| at.wall_us <= self.window.to_us);
-        let arrived = |attempt: &&Attempt| matches!(attempt.outcome, Came::Ok | Came::Unknown);
+        let arrived = |attempt: &&Attempt| matches!(attempt.outcome, OperationOutcome::Ok | OperationOutcome::Unknown);
         let tried: Vec<&Attempt> = history.attempts.iter().filter(tried).filter(is_in_time).filter(arrived).collect();
         let mut succeeded = tried.iter().filter(|attempt| attempt.is_ok());
         let (count, first, of) = (succeeded.clone().count() as u64, succeeded.next(), tried.len() as u64);
@@ -347,7 +348,8 @@ impl Transactions {
     }
 }
 
-/// What the control is about beside rows. Runs that were recorded before clients did more than insert have nothing of it.
+/// The control's checks of transfers and registers. Older runs, whose clients only inserted rows, have none and count
+/// as clean.
 fn transactions(history: &History) -> Conclusion {
     if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::PostgresTransfer { .. })) {
         return Conclusion::Clean;
@@ -358,7 +360,8 @@ fn transactions(history: &History) -> Conclusion {
     }
 }
 
-/// Why not every Service answered all the time, but for pauses that machines under test make when they are busy.
+/// A finding if a Service was unavailable for longer than `limit_us`, which allows for pauses of busy test machines, or
+/// if the history is insufficient.
 fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding> {
     let begin = history.attempts.iter().map(|attempt| attempt.invoked.wall_us).min().unwrap_or(0);
     let end = history.attempts.iter().filter_map(|attempt| attempt.completed).map(|at| at.wall_us).max().unwrap_or(0);

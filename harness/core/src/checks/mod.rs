@@ -1,9 +1,9 @@
-//! From what a run recorded to results. A [`CheckInput`] is data: a scenario makes it when its clients have ended and saves
-//! it beside their histories, so that the same pure code can check it again later.
+//! Computes check results from what a run recorded. A [`CheckInput`] is data: a scenario creates it once its clients
+//! have stopped and saves it next to their histories, so that the same pure code can recheck it later.
 //!
-//! - [`input`]: everything that results are made from; [`disruption`]: of these, what was done to the cluster
-//! - [`load`]: what stores and pipelines owe their clients; the control
-//! - [`recheck`]: a scenario checked again, against what it came to before
+//! - [`input`]: the check inputs; [`disruption`]: those that record disruptions of the cluster
+//! - [`load`]: checks of client histories, and the control
+//! - [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod disruption;
 pub mod input;
@@ -17,11 +17,11 @@ use crate::check::CheckResult;
 use crate::history::History;
 use crate::verdict::Control;
 
-/// What an input comes to.
+/// The results of checking one input.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Checked {
     pub results: Vec<CheckResult>,
-    /// Of the load without a fault.
+    /// The result of the control: the load without a fault.
     pub control: Option<Control>,
 }
 
@@ -36,7 +36,7 @@ impl Checked {
 }
 
 impl CheckInput {
-    /// Checks it; `histories` has them by client.
+    /// Runs the check. `histories` looks up a client's history by name.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Checked {
         match self {
             Self::Writes(input) => Checked::all(input.check(histories(&input.client))),

@@ -1,20 +1,20 @@
-//! A scenario checked again, against what it came to before.
+//! Rechecks a recorded scenario and compares with its recorded results.
 
 use super::Checked;
 use crate::check::{CheckResult, Outcome, pairs};
 use crate::finding::Finding;
 use crate::verdict::{Control, FaultRecord, Observations, Verdict};
 
-/// One check, then and now.
+/// The recorded and the new result of one check.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Row {
-    /// Absent where it was not checked then.
+    /// Absent if the recorded run did not have this check.
     pub old: Option<CheckResult>,
     pub new: CheckResult,
 }
 
 impl Row {
-    /// Whether it came to something else. Another finding alone is no difference.
+    /// Whether the outcome changed. A changed finding alone is not a difference.
     pub fn differs(&self) -> bool {
         match &self.old {
             Some(old) => old.seen_outcome() != self.new.seen_outcome(),
@@ -23,7 +23,7 @@ impl Row {
     }
 }
 
-/// What a scenario comes to now.
+/// The result of rechecking a scenario.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Recheck {
     pub scenario: String,
@@ -33,9 +33,9 @@ pub struct Recheck {
     pub observations: Observations,
     /// Differences first.
     pub rows: Vec<Row>,
-    /// Controls that came to something else: then and now.
+    /// Controls whose result changed, as (recorded, new).
     pub controls: Vec<(Control, Control)>,
-    /// Results that follow from nothing that was saved; they count as they did then.
+    /// Results without a saved input; they are carried over unchanged.
     pub kept: Vec<CheckResult>,
 }
 
@@ -45,7 +45,7 @@ impl Recheck {
     }
 }
 
-/// Puts new results in the place of those of then. What follows from nothing that was saved stays.
+/// Replaces the recorded results with the new ones. Results without a saved input are carried over.
 pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Checked]) -> Recheck {
     let new: Vec<CheckResult> = checked.iter().flat_map(|checked| &checked.results).cloned().collect();
     let (mut rows, mut kept) = (Vec::new(), Vec::new());
@@ -61,13 +61,13 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     let controls: Vec<&Control> = checked.iter().filter_map(|checked| checked.control.as_ref()).collect();
     let controls = replace(&controls, &mut now.faults);
     rows.sort_by_key(|row| !row.differs());
-    // Errors that kept Gauntlet from judging then keep it from judging now.
+    // Errors that prevented a verdict in the recorded run still prevent one.
     let new = if matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge_with(old.errors()) };
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, observations: now, rows, controls, kept }
 }
 
-/// What was seen of a promise that was not confirmed then does not count now, and a failure that was accepted still is. What only the
-/// real program could tell does not hold now either, and the machine was as overloaded as it was.
+/// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an accepted failure
+/// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let was_overloaded =
         |old: &&CheckResult| matches!(&old.finding, Finding::Overloaded { seen, .. } if **seen == new.finding);
@@ -84,14 +84,14 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     }
 }
 
-/// Whether the histories of clients say it, so that checking them again may say something else.
+/// Whether the control's result was derived from client histories, so that a recheck may change it.
 fn follows_from_histories(control: &Control) -> bool {
     let (Control::Clean { finding } | Control::NotClean { finding, .. }) = control else { return false };
     matches!(finding, Finding::History { .. } | Finding::Insufficient { .. })
 }
 
-/// Gives faults the controls of now: one for all of them, or each its own. A control may have had other reasons than
-/// histories not to be clean; those stay. What changed.
+/// Assigns the new controls to the faults, one for all or one each, and returns the changes. Controls that were not
+/// clean for reasons other than histories are left unchanged.
 fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, Control)> {
     let all = faults.len();
     let of = |place: usize| match controls {
@@ -158,26 +158,26 @@ mod tests {
         }
     }
 
-    fn again(seen: &Observations, checked: &[Checked]) -> Recheck {
+    fn rechecked(seen: &Observations, checked: &[Checked]) -> Recheck {
         recheck("s", &seen.judge(), seen, checked)
     }
 
     #[test]
-    fn the_same_results_change_nothing_and_what_was_not_saved_is_kept() {
+    fn same_results_do_not_differ_and_unsaved_results_are_kept() {
         let seen = seen(&[("lost", Outcome::Held), ("steady", Outcome::Held)]);
-        let again = again(&seen, &[checked("lost", Outcome::Held), control(clean())]);
-        assert!(!again.differs(), "{again:?}");
-        assert_eq!(again.kept, [result("steady", Outcome::Held)]);
+        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Held), control(clean())]);
+        assert!(!rechecked.differs(), "{rechecked:?}");
+        assert_eq!(rechecked.kept, [result("steady", Outcome::Held)]);
     }
 
     #[test]
     fn another_result_changes_the_verdict_and_comes_first() {
         let held = seen(&[("order", Outcome::Held), ("lost", Outcome::Held)]);
-        let now = again(&held, &[checked("order", Outcome::Held), checked("lost", Outcome::Broken)]);
+        let now = rechecked(&held, &[checked("order", Outcome::Held), checked("lost", Outcome::Broken)]);
         assert_eq!((now.old.word(), now.new.word()), ("passed", "failed"));
         assert_eq!(now.rows[0].new.check.id.name(), "lost");
         assert!(now.differs() && now.rows[0].differs() && !now.rows[1].differs());
-        let back = again(&seen(&[("lost", Outcome::Broken)]), &[checked("lost", Outcome::Held)]);
+        let back = rechecked(&seen(&[("lost", Outcome::Broken)]), &[checked("lost", Outcome::Held)]);
         assert_eq!((back.old.word(), back.new.word()), ("failed", "passed"));
     }
 
@@ -185,17 +185,17 @@ mod tests {
     fn an_unconfirmed_promise_stays_unconfirmed() {
         let mut seen = seen(&[("b", Outcome::Held)]);
         seen.checks.push(result("a", Outcome::Held).unconfirmed());
-        let row = |outcome| again(&seen, &[checked("a", outcome)]).rows.remove(0);
+        let row = |outcome| rechecked(&seen, &[checked("a", outcome)]).rows.remove(0);
         assert!(!row(Outcome::Held).differs());
         assert!(row(Outcome::Broken).differs());
         assert_eq!(row(Outcome::Broken).new.outcome, Outcome::Unconfirmed);
     }
 
     #[test]
-    fn what_was_not_judged_does_not_hold_now_and_may_be_broken() {
+    fn unjudged_check_cannot_hold_but_may_break() {
         let seen = seen(&[("a", Outcome::NotJudged), ("b", Outcome::Held)]);
         for (now, expected) in [(Outcome::Held, Outcome::NotJudged), (Outcome::Broken, Outcome::Broken)] {
-            let row = again(&seen, &[checked("a", now)]).rows.remove(0);
+            let row = rechecked(&seen, &[checked("a", now)]).rows.remove(0);
             assert_eq!(row.new.outcome, expected);
         }
     }
@@ -203,22 +203,22 @@ mod tests {
     #[test]
     fn checks_that_are_alike_pair_in_their_order() {
         let seen = seen(&[("lost", Outcome::Held), ("lost", Outcome::Broken)]);
-        let again = again(&seen, &[checked("lost", Outcome::Held), checked("lost", Outcome::Broken)]);
-        assert!(!again.differs() && again.kept.is_empty(), "{again:?}");
+        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Held), checked("lost", Outcome::Broken)]);
+        assert!(!rechecked.differs() && rechecked.kept.is_empty(), "{rechecked:?}");
     }
 
     #[test]
     fn a_check_that_is_new_differs_only_where_it_does_not_hold() {
         let seen = seen(&[("lost", Outcome::Held)]);
-        assert!(!again(&seen, &[checked("order", Outcome::Held)]).differs());
-        assert!(again(&seen, &[checked("order", Outcome::Broken)]).differs());
+        assert!(!rechecked(&seen, &[checked("order", Outcome::Held)]).differs());
+        assert!(rechecked(&seen, &[checked("order", Outcome::Broken)]).differs());
     }
 
     #[test]
     fn a_control_that_is_no_longer_clean_makes_it_inconclusive() {
         let seen = seen(&[("lost", Outcome::Held)]);
-        let again = again(&seen, &[control(not_clean(lacks_operations()))]);
-        assert_eq!((again.new.word(), again.controls.len()), ("inconclusive", 1));
+        let rechecked = rechecked(&seen, &[control(not_clean(lacks_operations()))]);
+        assert_eq!((rechecked.new.word(), rechecked.controls.len()), ("inconclusive", 1));
     }
 
     #[test]
@@ -228,21 +228,21 @@ mod tests {
             [(Finding::message("not every client succeeded"), "inconclusive"), (lacks_operations(), "passed")]
         {
             seen.faults[0].control = not_clean(finding.clone());
-            assert_eq!(again(&seen, &[control(clean())]).new.word(), word, "{finding:?}");
+            assert_eq!(rechecked(&seen, &[control(clean())]).new.word(), word, "{finding:?}");
         }
     }
 
     #[test]
-    fn an_error_of_then_is_one_now() {
+    fn recorded_error_survives_a_recheck() {
         let seen = seen(&[("lost", Outcome::Held)]);
-        let again = recheck("a", &Verdict::error("lost the cluster"), &seen, &[checked("lost", Outcome::Broken)]);
+        let rechecked = recheck("a", &Verdict::error("lost the cluster"), &seen, &[checked("lost", Outcome::Broken)]);
         let errors = vec![Reason::Error { message: "lost the cluster".into() }];
-        assert_eq!(again.new, Verdict::Inconclusive { reasons: errors });
-        assert!(again.differs());
+        assert_eq!(rechecked.new, Verdict::Inconclusive { reasons: errors });
+        assert!(rechecked.differs());
     }
 
     #[test]
-    fn what_an_overloaded_machine_has_exceeded_stays_unknown() {
+    fn limit_exceeded_on_overloaded_machine_stays_unknown() {
         let new = result("limit", Outcome::Broken);
         let finding = Finding::Overloaded { seen: Box::new(new.finding.clone()), runnable: 20, processors: 2 };
         let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };

@@ -1,4 +1,4 @@
-//! Inputs and their results. What the checkers find is tested with them.
+//! Tests of check inputs and their results. Anomaly detection is tested with the checkers.
 
 use super::disruption::{
     Began, Drain, DrainResult, Eviction, Evictions, Late, Members, Quorum, SteadyState, UnmetCondition,
@@ -14,7 +14,7 @@ use crate::dataset::Compared;
 use crate::dataset::nats::{Consumer as KeptConsumer, Message, NatsDump, Stream};
 use crate::dataset::redis::{RedisDump, RedisKey};
 use crate::finding::Finding;
-use crate::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome as Came, Reply};
+use crate::history::{Attempt, Dump, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply};
 use crate::matrix::Seen;
 use crate::matrix::judge::{ControlProbes, Enforcement, Probed};
 use crate::matrix::probes::{MatrixProbes, ProbedCell};
@@ -30,9 +30,9 @@ fn writes() -> CheckInput {
     CheckInput::Writes(Writes { check, client, has_replicas: true, allowance, excused })
 }
 
-/// Thirty plain writes and thirty that a replica acknowledged, of which those named are not there in the end.
+/// Thirty plain and thirty replicated writes; the keys in `missing` are absent from the final dump.
 fn written(missing: &[&str]) -> History {
-    let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, Came::Ok)));
+    let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, OperationOutcome::Ok)));
     let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, 1)));
     let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
     let read = |key: &String| value(key, (!missing.contains(&key.as_str())).then_some("v"));
@@ -89,16 +89,16 @@ fn unavailability(groups: Option<Vec<OperationGroup>>) -> CheckInput {
     })
 }
 
-/// Writes every tenth of a second, but for two seconds and a half in which each of them fails.
+/// A write every 100 ms; all writes fail for 2.5 s.
 fn interrupted() -> History {
-    let outcome = |n: u64| if (10..35).contains(&n) { Came::Failed } else { Came::Ok };
+    let outcome = |n: u64| if (10..35).contains(&n) { OperationOutcome::Failed } else { OperationOutcome::Ok };
     let mut attempts: Vec<Attempt> = (0..60_u64).map(|n| set("k", "v", n * 100_000, outcome(n))).collect();
     attempts.iter_mut().for_each(|attempt| attempt.group = Some(shard("a")));
     history(attempts, vec![], Dump::Redis)
 }
 
 #[test]
-fn unavailability_is_measured_and_broken_at_the_moment_at_which_it_became_too_long() {
+fn unavailability_breaks_when_it_exceeds_the_limit() {
     let history = interrupted();
     let result = unavailability(Some(vec![shard("a")])).check(|_| Some(&history)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Broken);
@@ -112,7 +112,7 @@ fn unavailability_is_measured_and_broken_at_the_moment_at_which_it_became_too_lo
 }
 
 #[test]
-fn dns_is_the_cause_where_unavailability_would_have_been_short_enough_without_its_old_answers() {
+fn stale_dns_is_blamed_only_if_it_explains_the_excess() {
     for (back_us, is_cause) in [(1_500_000, true), (3_000_000, false)] {
         let mut history = interrupted();
         let (name, addresses) = ("r-1.redis".to_owned(), vec!["10.0.0.1".to_owned()]);
@@ -131,10 +131,10 @@ fn cuts(limit: u64) -> CheckInput {
 }
 
 #[test]
-fn only_so_many_requests_may_be_cut_whatever_else_fails() {
+fn cut_requests_are_limited_independently_of_other_failures() {
     let mut history = interrupted();
     for attempt in &mut history.attempts[..2] {
-        (attempt.outcome, attempt.reply) = (Came::Unknown, Some(Reply::Cut));
+        (attempt.outcome, attempt.reply) = (OperationOutcome::Unknown, Some(Reply::Cut));
     }
     let outcome = |limit| cuts(limit).check(|_| Some(&history)).results[0].outcome;
     assert_eq!([outcome(1), outcome(2)], [Outcome::Broken, Outcome::Held]);
@@ -151,7 +151,7 @@ fn failures(limit_percent: f64) -> CheckInput {
 }
 
 #[test]
-fn failures_are_short_bursts_only_where_none_outlasts_the_delay_of_a_service() {
+fn short_bursts_do_not_outlast_endpoint_propagation() {
     for (times_ms, expected) in
         [(&[0, 300, 900][..], true), (&[0, 500, 4000, 4600], true), (&[0, 500, 1000, 1500, 2000], false)]
     {
@@ -174,13 +174,13 @@ fn requests_may_fail_up_to_the_promised_share() {
         Finding::FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false }
     );
     assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
-    // A request that was cut off may have been served, and its client has no answer all the same.
+    // A request that was cut off counts as failed, even if it was served.
     let mut cut = interrupted();
-    cut.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = Came::Unknown);
+    cut.attempts.iter_mut().filter(|it| !it.is_ok()).for_each(|it| it.outcome = OperationOutcome::Unknown);
     assert_eq!(failures(49.0).check(|_| Some(&cut)).results[0].outcome, Outcome::Broken);
-    // One of fifty is more than a tenth of a percent, and so is one of any fifty.
+    // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
-    rarely.attempts.iter_mut().filter(|it| !it.is_ok()).skip(1).for_each(|it| it.outcome = Came::Ok);
+    rarely.attempts.iter_mut().filter(|it| !it.is_ok()).skip(1).for_each(|it| it.outcome = OperationOutcome::Ok);
     let share = |limit| failures(limit).check(|_| Some(&rarely)).results.remove(0).outcome;
     assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Unknown, Outcome::Broken, Outcome::Held]);
 }
@@ -197,11 +197,11 @@ fn latency(limit_us: u64) -> CheckInput {
 }
 
 #[test]
-fn nearly_all_answers_have_to_come_in_time() {
+fn p99_latency_must_be_within_the_limit() {
     let history = interrupted();
     let outcome = |limit| latency(limit).check(|_| Some(&history)).results.remove(0).outcome;
     assert_eq!([outcome(0), outcome(1_000_000)], [Outcome::Broken, Outcome::Held]);
-    // Who waits in vain has waited too.
+    // Requests that timed out count towards latency too.
     let mut given_up = interrupted();
     let failed = given_up.attempts.iter_mut().filter(|attempt| !attempt.is_ok());
     failed.filter_map(|attempt| attempt.completed.as_mut()).for_each(|end| end.mono_us += 3_000_000);
@@ -209,7 +209,7 @@ fn nearly_all_answers_have_to_come_in_time() {
 }
 
 #[test]
-fn nothing_is_said_of_replicas_where_there_are_none() {
+fn replicated_writes_are_not_checked_without_replicas() {
     let CheckInput::Writes(input) = writes() else { panic!("writes are writes") };
     let alone = CheckInput::Writes(Writes { has_replicas: false, ..input });
     let history = written(&[]);
@@ -227,9 +227,11 @@ fn refusals() -> CheckInput {
 
 #[test]
 fn without_a_quorum_no_publish_is_acknowledged() {
-    for (outcome, count, expected) in
-        [(Came::Failed, 6, [Outcome::Held]), (Came::Failed, 2, [Outcome::Unknown]), (Came::Ok, 6, [Outcome::Broken])]
-    {
+    for (outcome, count, expected) in [
+        (OperationOutcome::Failed, 6, [Outcome::Held]),
+        (OperationOutcome::Failed, 2, [Outcome::Unknown]),
+        (OperationOutcome::Ok, 6, [Outcome::Broken]),
+    ] {
         let attempts = (0..count).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome)).collect();
         let history = history(attempts, vec![], stream());
         assert_eq!(outcomes(&refusals().check(|_| Some(&history))), expected, "{outcome:?} {count}");
@@ -244,17 +246,17 @@ fn needs_quorum() -> CheckInput {
 
 #[test]
 fn without_a_quorum_no_request_may_succeed() {
-    let put = |begin: u64, end: u64, outcome: Came| {
+    let put = |begin: u64, end: u64, outcome: OperationOutcome| {
         let op = Operation::EtcdPut { key: begin.to_string(), value: "v".into() };
         let group = Some(OperationGroup::Service("writes".into()));
         Attempt { group, ..attempt(op, begin, Some(end), outcome, None) }
     };
-    let failed = || (0..6).map(|n| put(110 + n, 150, Came::Unknown)).collect::<Vec<_>>();
+    let failed = || (0..6).map(|n| put(110 + n, 150, OperationOutcome::Unknown)).collect::<Vec<_>>();
     for (more, expected) in [
         (vec![], Outcome::Held),
-        (vec![put(120, 130, Came::Ok)], Outcome::Broken),
+        (vec![put(120, 130, OperationOutcome::Ok)], Outcome::Broken),
         // The quorum may have been there when these were answered.
-        (vec![put(90, 130, Came::Ok), put(190, 210, Came::Ok)], Outcome::Held),
+        (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Held),
     ] {
         let history = history([failed(), more].concat(), vec![], Dump::Etcd);
         assert_eq!(outcomes(&needs_quorum().check(|_| Some(&history))), [expected]);
@@ -271,7 +273,7 @@ fn messages() -> CheckInput {
 #[test]
 fn messages_that_are_gone_are_found() {
     let of = |missing: u64| {
-        let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, Came::Ok)).collect();
+        let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
         let there: Vec<Observation> =
             (1..=30).filter(|n| *n != missing).map(|n| message(n, &format!("m{n}"))).collect();
         history(attempts, there, stream())
@@ -285,10 +287,10 @@ fn messages_that_are_gone_are_found() {
 }
 
 #[test]
-fn what_was_acknowledged_right_before_a_power_cut_may_be_lost() {
+fn writes_acknowledged_in_an_excused_window_may_be_lost() {
     // Write 3 is acknowledged at 35 us, message 7 at 12 us.
     let (lossy, missing) = (written(&["p3"]), [7_u64]);
-    let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, Came::Ok)).collect();
+    let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
     let there = (1..=30).filter(|n| !missing.contains(n)).map(|n| message(n, &format!("m{n}"))).collect();
     let messages_left = history(attempts, there, stream());
     for (from_us, to_us, expected) in [(0, 100, Outcome::Held), (0, 11, Outcome::Broken), (36, 100, Outcome::Broken)] {
@@ -320,7 +322,7 @@ fn a_control_is_clean_only_where_every_client_was() {
 #[test]
 fn a_control_is_clean_only_where_replicas_replicate() {
     let answered_by = |replicas: u32| {
-        let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, Came::Ok)));
+        let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, OperationOutcome::Ok)));
         let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, replicas)));
         let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
         history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Redis)
@@ -328,7 +330,7 @@ fn a_control_is_clean_only_where_replicas_replicate() {
     let is_clean = |history| control().check(|_| Some(history)).control.unwrap().is_clean();
     let (replicated, alone) = (answered_by(1), answered_by(0));
     assert!(is_clean(&replicated));
-    assert!(!is_clean(&alone), "every `WAIT 1` was answered by nobody");
+    assert!(!is_clean(&alone), "no replica answered any `WAIT 1`");
 }
 
 fn dump(digest: &str) -> RedisDump {
@@ -341,7 +343,7 @@ fn dataset(read: Read) -> CheckInput {
 }
 
 #[test]
-fn what_was_restored_is_compared_with_what_was_lost() {
+fn restored_data_is_compared_with_the_original() {
     let compared = |now| Read::Compared(Compared::Redis { before: dump("1"), now, own: "k".into() });
     for (read, outcome) in [
         (compared(dump("1")), Outcome::Held),
@@ -373,7 +375,7 @@ fn matrix() -> CheckInput {
     })
 }
 
-/// One input of each kind, with something in each of its parts.
+/// One input of each kind, with its fields populated.
 fn one_of_each_kind() -> Vec<CheckInput> {
     let consumer = Consumer {
         check: check("consumer"),
@@ -413,7 +415,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
     let stream = Stream {
         replicas: 3,
         subjects: vec!["s.>".into()],
-        messages: [(7, Message { subject: "s.a".into(), digest: "d".into(), ours: true })].into(),
+        messages: [(7, Message { subject: "s.a".into(), digest: "d".into(), in_dataset: true })].into(),
         consumers: [("c".to_owned(), KeptConsumer { acknowledged: 1, ..KeptConsumer::default() })].into(),
     };
     let nats = NatsDump { streams: [("S".to_owned(), stream)].into() };
@@ -443,7 +445,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
     ]
 }
 
-/// The name of each kind. Whoever adds a kind comes by here, and adds one to the list above.
+/// The name of each kind. When adding a kind here, also add it to `one_of_each_kind`.
 fn kind(input: &CheckInput) -> &'static str {
     match input {
         CheckInput::Writes(_) => "writes",
@@ -486,9 +488,9 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
 }
 
 #[test]
-fn where_acknowledged_transactions_may_be_lost_they_still_have_to_be_whole() {
+fn transactions_must_be_atomic_even_if_they_may_be_lost() {
     let register = || "r".to_owned();
-    let answered = |op, n: u64, reply| attempt(op, n * 10, Some(n * 10 + 5), Came::Ok, Some(reply));
+    let answered = |op, n: u64, reply| attempt(op, n * 10, Some(n * 10 + 5), OperationOutcome::Ok, Some(reply));
     let stale = (0..30_u64).flat_map(|n| {
         [
             answered(Operation::PostgresTransfer { from: 1, to: 2, amount: 1 }, n * 4, Reply::PostgresTransfer),

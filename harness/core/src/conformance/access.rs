@@ -1,4 +1,4 @@
-//! How the system is reached from outside, and how it is monitored.
+//! Conformance of Ingresses and monitoring.
 
 use super::{Comparison, Context};
 use crate::check::CheckResult;
@@ -70,7 +70,7 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
     is_in_front && target.and_then(|target| workload.port(target)) == Some(route.port.value)
 }
 
-/// What leads Prometheus to a target; `None` where nothing in the manifests has to.
+/// Compares how Prometheus discovers a target; `None` if discovery needs nothing in the manifests.
 fn of_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
     match promised.found_by {
         Discovery::Monitor => Some(of_monitor(context, promised)),
@@ -79,7 +79,7 @@ fn of_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
     }
 }
 
-/// Whether the pods of the workload ask to be scraped as promised.
+/// Compares the `prometheus.io/*` annotations of the workload's pods.
 fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == promised.workload.value);
     let Some(workload) = workload else { return Comparison::missing("workload") };
@@ -95,7 +95,7 @@ fn of_annotations(context: &Context<'_>, promised: &Target) -> Comparison {
     comparison
 }
 
-/// Whether a ServiceMonitor finds the workload's Service and asks it as promised.
+/// Checks that a ServiceMonitor selects the workload's Service and scrapes it as promised.
 fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     let mut monitors = context.manifests.of_kind("ServiceMonitor");
     let Some(monitor) = monitors.find(|monitor| monitor.name() == promised.name) else {
@@ -112,7 +112,7 @@ fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == promised.workload.value);
     let selected = workload.is_some_and(|workload| {
         let services = context.manifests.services(workload).filter(|service| is_selected(service, &spec["selector"]));
-        let mut services = services.filter(|service| is_looked_at(service, monitor));
+        let mut services = services.filter(|service| is_in_monitored_namespace(service, monitor));
         services.any(|service| {
             let mut ports = list(&service.object["spec"], "ports");
             let port = ports.find(|port| port["name"] == promised.port_name.as_str());
@@ -126,8 +126,8 @@ fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     comparison
 }
 
-/// A monitor looks into its own namespace, unless it names others.
-fn is_looked_at(service: &Manifest, monitor: &Manifest) -> bool {
+/// A ServiceMonitor searches its own namespace, unless `namespaceSelector` names others.
+fn is_in_monitored_namespace(service: &Manifest, monitor: &Manifest) -> bool {
     let namespaces = &monitor.object["spec"]["namespaceSelector"];
     let is_named = list(namespaces, "matchNames").any(|name| name == service.namespace());
     is_named || namespaces["any"] == true || (namespaces.is_null() && service.namespace() == monitor.namespace())
@@ -154,7 +154,7 @@ fn of_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     comparison
 }
 
-/// A length of time as Prometheus has it, in our notation.
+/// Converts a Prometheus duration to Gauntlet's notation.
 fn duration(value: &Value) -> Option<String> {
     Some(HumanDuration::parse(value.as_str()?)?.to_string())
 }

@@ -1,16 +1,16 @@
-//! Whether manifests are as a contract says: replicas, ports, resources, security and the rules around the workloads. Decided
-//! from the rendered objects alone, so it needs no cluster. What only a running system can show, other scenarios check.
+//! Checks that manifests conform to a contract: replicas, ports, resources, security and the policies around the
+//! workloads. Uses only the rendered objects, so it needs no cluster. Other scenarios check runtime behaviour.
 //!
 //! - [`workload`]: workloads, their pods' security, and the Services and claims that belong to them
 //! - [`rules`]: disruption budgets, autoscalers, quotas and default limits
-//! - [`nodes`]: whether everything fits on the nodes that the document has
+//! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring
 //! - [`objects`]: fields of single objects
 //! - [`secrets`]: whether pods use the Secrets that the document lists
-//! - [`plain_text`]: whether secrets stand anywhere else
+//! - [`plain_text`]: whether secret values appear outside of Secrets
 //! - [`stores`]: settings of stores
 //! - [`rights`]: what service accounts may do
-//! - [`quantity`]: amounts in the notation of Kubernetes
+//! - [`quantity`]: Kubernetes resource quantities
 
 mod access;
 mod nodes;
@@ -50,8 +50,8 @@ pub fn check(scenario: &str, deployment: Deployment<'_>, objects: &[Value]) -> V
     results
 }
 
-/// Services of the contract's objectives that the manifests lack, and workloads that they lack, have as another kind, or have with
-/// fewer pods: what scenarios would stumble over. By name.
+/// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,
+/// and workloads that are missing, of another kind, or have fewer replicas.
 pub fn misfits(deployment: Deployment<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::of(&all);
@@ -70,7 +70,7 @@ pub fn too_few_replicas(scenario: &str, deployment: Deployment<'_>, objects: &[V
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::of(&all) })
 }
 
-/// What is compared with what.
+/// The contract and the manifests to compare.
 struct Context<'a> {
     scenario: &'a str,
     deployment: Deployment<'a>,
@@ -84,7 +84,7 @@ impl<'a> Context<'a> {
         found.map(|manifest| &manifest.object)
     }
 
-    /// What was compared of an object, as a result. `None` where the contract names no promise.
+    /// Converts an object's comparison to a check result. `None` if the contract names no promise.
     fn result(&self, name: &str, subject: &str, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
         let check = Check::new(self.scenario, name, promise?.as_str());
         let check = check.about(Subject::workload(subject)).when(Situation::NoFault);
@@ -95,7 +95,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// Properties of one object, as they should be and as they are.
+/// The compared properties of one object, and those that differ.
 #[derive(Default)]
 struct Comparison {
     properties: Vec<String>,
@@ -103,7 +103,7 @@ struct Comparison {
 }
 
 impl Comparison {
-    /// That there is no such object at all.
+    /// A comparison that reports a missing object.
     fn missing(what: impl Display) -> Self {
         let mut comparison = Self::default();
         comparison.expect(what, false, "to exist", "nothing");
@@ -118,7 +118,7 @@ impl Comparison {
         self.equal(property, &expected.to_string(), found.map(|found| found.to_string()).as_deref());
     }
 
-    /// Amounts: `1000m` is `1`.
+    /// Compares resource quantities: `1000m` equals `1`.
     fn quantity(&mut self, property: impl Display, expected: &str, found: &Value) {
         let found = found.as_str().map(str::to_owned).or_else(|| found.as_f64().map(|number| number.to_string()));
         let is_same = found.as_deref().is_some_and(|found| quantity::is_same(expected, found));

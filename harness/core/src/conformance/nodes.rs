@@ -1,5 +1,5 @@
-//! Whether everything fits on the nodes that the document has: pods by what they ask for, and claims by the disk of a node. What
-//! Kubernetes and other systems need of these nodes is not counted.
+//! Checks that everything fits on the documented nodes: pods by their resource requests, and claims by a node's disk
+//! size. The overhead of Kubernetes and other systems is not counted.
 
 use super::{Comparison, Context, quantity};
 use crate::check::CheckResult;
@@ -21,13 +21,13 @@ fn amount(text: &str) -> f64 {
 
 /// CPUs and bytes.
 #[derive(Debug, Clone, Copy)]
-struct Room {
+struct Capacity {
     cpu: f64,
     memory: f64,
 }
 
-impl Room {
-    /// What is left beside pods that need `other`.
+impl Capacity {
+    /// The capacity left after subtracting `other`; `None` if it does not fit.
     fn without(self, other: Self) -> Option<Self> {
         let left = Self { cpu: self.cpu - other.cpu, memory: self.memory - other.memory };
         // Sums of fractions are not exact.
@@ -36,21 +36,22 @@ impl Room {
 }
 
 fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
-    let (each, count) = (Room { cpu: amount(&promised.cpu), memory: amount(&promised.memory) }, promised.count.value);
+    let (each, count) =
+        (Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) }, promised.count.value);
     let mut pods = Vec::new();
     for workload in context.manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let replicas = if workload.kind == "DaemonSet" { u64::from(count) } else { workload.initial_replicas() };
         pods.extend((0..replicas).map(|_| (workload.name, requested(workload))));
     }
-    let homeless = homeless(&pods, &vec![each; count as usize]);
+    let unschedulable = unschedulable(&pods, &vec![each; count as usize]);
     let expected = format!("to fit on {count} nodes with {} CPUs and {}", promised.cpu.value, promised.memory.value);
-    let found = format!("no room is left for {}", homeless.join(", "));
+    let found = format!("insufficient capacity for {}", unschedulable.join(", "));
     let mut comparison = Comparison::default();
-    comparison.expect("requests of all pods", homeless.is_empty(), &expected, &found);
+    comparison.expect("requests of all pods", unschedulable.is_empty(), &expected, &found);
     comparison
 }
 
-/// Volumes that a node has on its own disk.
+/// Checks that each claim fits on a node's local disk.
 fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let mut comparison = Comparison::default();
     let expected = format!("at most {}, the disk of a node", promised.storage.value);
@@ -61,8 +62,8 @@ fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     comparison
 }
 
-/// What a pod reserves: the limit counts where nothing is requested.
-fn requested(workload: &Workload<'_>) -> Room {
+/// A pod's resource requests. The limit is used if there is no request.
+fn requested(workload: &Workload<'_>) -> Capacity {
     let of = |container: &Value, resource: &str| {
         let resources = &container["resources"];
         let stated = [&resources["requests"][resource], &resources["limits"][resource]];
@@ -71,34 +72,34 @@ fn requested(workload: &Workload<'_>) -> Room {
         text.and_then(|text| quantity::parse(&text)).unwrap_or(0.0)
     };
     let sum = |resource: &str| -> f64 { workload.containers().map(|container| of(container, resource)).sum() };
-    Room { cpu: sum("cpu"), memory: sum("memory") }
+    Capacity { cpu: sum("cpu"), memory: sum("memory") }
 }
 
-/// The pods for which no node has room when the largest are placed first: by memory, or by CPU where fewer are left then.
-fn homeless<'a>(pods: &[(&'a str, Room)], nodes: &[Room]) -> Vec<&'a str> {
-    let sizes: [fn(&Room) -> f64; 2] = [|room| room.memory, |room| room.cpu];
+/// The pods that fit on no node when the largest are placed first: by memory, or by CPU if that leaves fewer.
+fn unschedulable<'a>(pods: &[(&'a str, Capacity)], nodes: &[Capacity]) -> Vec<&'a str> {
+    let sizes: [fn(&Capacity) -> f64; 2] = [|room| room.memory, |room| room.cpu];
     let left = sizes.map(|size| {
         let mut pods = pods.to_vec();
         pods.sort_by(|(_, one), (_, other)| size(other).total_cmp(&size(one)));
-        without_room(pods, nodes.to_vec())
+        unplaced_by_first_fit(pods, nodes.to_vec())
     });
     left.into_iter().min_by_key(Vec::len).unwrap_or_default()
 }
 
-/// The same when they are placed in this order, each on the first node with room.
-fn without_room(pods: Vec<(&str, Room)>, mut nodes: Vec<Room>) -> Vec<&str> {
-    let mut homeless = Vec::new();
+/// The pods that fit on no node when each is placed, in order, on the first node with enough capacity.
+fn unplaced_by_first_fit(pods: Vec<(&str, Capacity)>, mut nodes: Vec<Capacity>) -> Vec<&str> {
+    let mut unschedulable = Vec::new();
     for (name, pod) in pods {
         let place = nodes.iter_mut().find_map(|node| node.without(pod).map(|left| (node, left)));
         match place {
             Some((node, left)) => *node = left,
-            None => homeless.push(name),
+            None => unschedulable.push(name),
         }
     }
-    homeless
+    unschedulable
 }
 
-/// Every claim and the storage that it asks for, those of StatefulSets too.
+/// Every claim with its requested storage, including the claim templates of StatefulSets.
 fn claims<'a>(context: &Context<'a>) -> Vec<(&'a str, &'a str)> {
     let alone = context.manifests.of_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
     let sets = context.manifests.of_kind("StatefulSet");
@@ -115,21 +116,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pods_fit_where_each_has_a_node_with_room_for_all_of_it() {
-        let pod = |name, cpu, memory| (name, Room { cpu, memory });
-        let node = Room { cpu: 4.0, memory: 8.0 };
+    fn each_pod_must_fit_on_a_single_node() {
+        let pod = |name, cpu, memory| (name, Capacity { cpu, memory });
+        let node = Capacity { cpu: 4.0, memory: 8.0 };
         for (pods, expected) in [
             (vec![], vec![]),
             (vec![pod("a", 4.0, 8.0), pod("b", 4.0, 8.0)], vec![]),
-            // Together there is room enough, and on no node.
+            // The total capacity suffices, but no single node has enough left.
             (vec![pod("a", 3.0, 1.0), pod("b", 3.0, 1.0), pod("c", 2.0, 1.0)], vec!["c"]),
             (vec![pod("large", 1.0, 9.0), pod("small", 1.0, 1.0)], vec!["large"]),
-            // Those with the most memory would fill one node and leave CPU for one of the others alone.
+            // Sorted by memory, `a` and `b` would fill one node and leave CPU for only one of the others.
             (vec![pod("a", 1.0, 4.0), pod("b", 1.0, 4.0), pod("c", 3.0, 3.0), pod("d", 3.0, 3.0)], vec![]),
             (vec![pod("a", 0.1, 1.0); 41], vec![]),
         ] {
             let nodes = vec![node; if pods.len() > 4 { 6 } else { 2 }];
-            assert_eq!(homeless(&pods, &nodes), expected);
+            assert_eq!(unschedulable(&pods, &nodes), expected);
         }
     }
 }

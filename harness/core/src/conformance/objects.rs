@@ -1,4 +1,4 @@
-//! Fields of single objects, compared with the parts of them that the contract has.
+//! Compares fields of individual objects with the partial objects in the contract.
 
 use super::{Comparison, Context, quantity};
 use crate::check::CheckResult;
@@ -23,7 +23,8 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
     };
     let found: Vec<&Manifest> = context.manifests.of_kind(&promised.kind.value).filter(is_meant).collect();
     if promised.absent {
-        let is_it = |manifest: &&&Manifest| promised.has.is_null() || is_so(&promised.has, &manifest.object, false);
+        let is_it =
+            |manifest: &&&Manifest| promised.has.is_null() || matches_expected(&promised.has, &manifest.object, false);
         let there = found.iter().filter(is_it);
         let there: Vec<&str> = there.map(|manifest| manifest.name()).collect();
         let mut comparison = Comparison::default();
@@ -41,8 +42,8 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         fields.compare("", &promised.exactly, &manifest.object, true);
         if !promised.lacks.is_null() {
             let expected = promised.lacks.to_string();
-            let is_there = is_so(&promised.lacks, &manifest.object, false);
-            comparison.expect(format!("{place}fields that it must not have"), !is_there, "none", &expected);
+            let is_there = matches_expected(&promised.lacks, &manifest.object, false);
+            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", &expected);
         }
     }
     comparison
@@ -50,12 +51,12 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
 
 struct Fields<'a> {
     comparison: &'a mut Comparison,
-    /// Which object it is, where several are meant.
+    /// A prefix that names the object if several are compared.
     place: &'a str,
 }
 
 impl Fields<'_> {
-    /// Each field by itself, so that a difference names the one that differs.
+    /// Compares field by field, so that a difference names its field.
     fn compare(&mut self, path: &str, expected: &Value, found: &Value, complete: bool) {
         if let Some(fields) = expected.as_object() {
             for (key, expected) in fields {
@@ -63,19 +64,19 @@ impl Fields<'_> {
                 self.compare(&path, expected, &found[key], complete);
             }
         } else if !expected.is_null() {
-            let holds = is_so(expected, found, complete);
+            let holds = matches_expected(expected, found, complete);
             self.comparison.expect(
                 format!("{}{path}", self.place),
                 holds,
-                &said(expected),
-                &said(&part(expected, found)),
+                &format_value(expected),
+                &format_value(&part(expected, found)),
             );
         }
     }
 }
 
-/// With spaces, so that reports can shorten it between words.
-fn said(value: &Value) -> String {
+/// Formats a value with spaces, so that reports can truncate it between words.
+fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "nothing".to_owned(),
         Value::String(text) => text.clone(),
@@ -83,7 +84,7 @@ fn said(value: &Value) -> String {
     }
 }
 
-/// Of what was found, the fields that something is expected of.
+/// Reduces `found` to the fields that `expected` has.
 fn part(expected: &Value, found: &Value) -> Value {
     match (expected, found) {
         (Value::Object(fields), Value::Object(_)) => {
@@ -97,19 +98,21 @@ fn part(expected: &Value, found: &Value) -> Value {
     }
 }
 
-/// Whether a value is as expected. With `complete`, lists have nothing else.
-fn is_so(expected: &Value, found: &Value, complete: bool) -> bool {
+/// Whether a value is as expected. With `complete`, lists must have no extra elements.
+fn matches_expected(expected: &Value, found: &Value, complete: bool) -> bool {
     match (expected, found) {
-        (Value::Object(fields), _) => fields.iter().all(|(key, expected)| is_so(expected, &found[key], complete)),
+        (Value::Object(fields), _) => {
+            fields.iter().all(|(key, expected)| matches_expected(expected, &found[key], complete))
+        }
         (Value::Array(expected), Value::Array(found)) => {
-            let is_there = |expected| found.iter().any(|found| is_so(expected, found, complete));
+            let is_there = |expected| found.iter().any(|found| matches_expected(expected, found, complete));
             (!complete || expected.len() == found.len()) && expected.iter().all(is_there)
         }
         (Value::String(wanted), Value::String(text)) if wanted.len() > 1 && wanted.contains('*') => {
             pattern::matches(wanted, text)
         }
         (Value::Array(_), _) | (_, Value::Array(_) | Value::Object(_)) => false,
-        (expected, found) => expected == found || quantity::is_same(&said(expected), &said(found)),
+        (expected, found) => expected == found || quantity::is_same(&format_value(expected), &format_value(found)),
     }
 }
 
@@ -119,14 +122,14 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn of_what_is_different_only_the_expected_fields_are_told() {
+    fn difference_shows_only_the_expected_fields() {
         let found = json!([{"name": "web", "image": "web:2", "ports": []}, {"name": "log"}]);
         let part = part(&json!([{"image": "web:1"}]), &found);
-        assert_eq!(said(&part), r#"[{"image": "web:2"},{"image": null}]"#);
+        assert_eq!(format_value(&part), r#"[{"image": "web:2"},{"image": null}]"#);
     }
 
     #[test]
-    fn a_part_of_an_object_is_compared_in_its_own_form() {
+    fn partial_object_is_matched_structurally() {
         let object = json!({"data": {"LEVEL": "info", "TIMEOUT": "30"}, "verbs": ["get", "list"], "image": "web:v1.2",
             "limits": {"memory": "1Gi"}, "containers": [{"name": "a", "ports": [{"port": 80}]}, {"name": "b"}]});
         for (expected, complete, is_expected) in [
@@ -144,7 +147,7 @@ mod tests {
             (json!({"containers": [{"name": "a", "ports": [{"port": 80}]}]}), false, true),
             (json!({"containers": [{"name": "b", "ports": [{"port": 80}]}]}), false, false),
         ] {
-            assert_eq!(is_so(&expected, &object, complete), is_expected, "{expected} {complete}");
+            assert_eq!(matches_expected(&expected, &object, complete), is_expected, "{expected} {complete}");
         }
     }
 }

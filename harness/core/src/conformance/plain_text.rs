@@ -1,5 +1,5 @@
-//! Secrets outside of Secrets: variables, arguments and ConfigMaps whose values everybody learns who reads the manifests. Results name
-//! the place and never the value.
+//! Finds plain-text secrets in environment variables, arguments and ConfigMaps, where any reader of the manifests can
+//! see them. Results name the location, never the value.
 
 use super::{Comparison, Context};
 use crate::check::CheckResult;
@@ -27,7 +27,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     compared.filter_map(|(subject, comparison)| context.result(CHECK, &subject, promise, comparison)).collect()
 }
 
-/// Keys of the contract's Secrets, but for those whose values everybody may know.
+/// Keys of the contract's Secrets, except those with literal, non-secret values.
 fn keys(deployment: Deployment<'_>) -> BTreeSet<&str> {
     let values = deployment.secrets().flat_map(|secret| &secret.values);
     let secret = values.filter(|(_, value)| !matches!(value, SecretValue::Literal(_)));
@@ -39,13 +39,13 @@ fn of_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
     for container in workload.all_containers() {
         for variable in list(container, "env") {
             let (Some(name), Some(value)) = (variable["name"].as_str(), variable["value"].as_str()) else { continue };
-            tells_none(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
+            expect_no_secret(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
         }
         let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
         let words: Vec<&str> = words.collect();
         if !words.is_empty() {
             let place = format!("arguments of {}", container["name"].as_str().unwrap_or_default());
-            tells_none(&mut comparison, place, plain::is_in_arguments(&words, is_key));
+            expect_no_secret(&mut comparison, place, plain::is_in_arguments(&words, is_key));
         }
     }
     comparison
@@ -56,12 +56,12 @@ fn of_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
     for (key, value) in map.object["data"].as_object().into_iter().flatten() {
         let Some(text) = value.as_str() else { continue };
         let is_variable = !text.trim_end().contains('\n');
-        let is_told = (is_variable && plain::is_in_variable(key, text, is_key)) || plain::is_in_text(text, is_key);
-        tells_none(&mut comparison, format!("entry {key}"), is_told);
+        let is_exposed = (is_variable && plain::is_in_variable(key, text, is_key)) || plain::is_in_text(text, is_key);
+        expect_no_secret(&mut comparison, format!("entry {key}"), is_exposed);
     }
     comparison
 }
 
-fn tells_none(comparison: &mut Comparison, place: String, is_told: bool) {
-    comparison.expect(place, !is_told, "a reference to a Secret", "written out");
+fn expect_no_secret(comparison: &mut Comparison, place: String, is_exposed: bool) {
+    comparison.expect(place, !is_exposed, "a reference to a Secret", "in plain text");
 }

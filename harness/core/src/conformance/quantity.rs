@@ -1,6 +1,6 @@
-//! Amounts in the notation of Kubernetes.
+//! Kubernetes resource quantities.
 
-/// Binary suffixes first: `Mi` ends in a letter that is none.
+/// Suffixes with their factors, binary suffixes first.
 const SUFFIXES: [(&str, f64); 13] = [
     ("Ki", 1024.0),
     ("Mi", 1_048_576.0),
@@ -17,14 +17,14 @@ const SUFFIXES: [(&str, f64); 13] = [
     ("P", 1e15),
 ];
 
-/// `None` where it is no amount.
+/// Parses a quantity; `None` if it is invalid.
 pub fn parse(text: &str) -> Option<f64> {
     let (number, scale) =
         SUFFIXES.iter().find_map(|(suffix, scale)| Some((text.strip_suffix(suffix)?, *scale))).unwrap_or((text, 1.0));
     number.parse::<f64>().ok().map(|number| number * scale)
 }
 
-/// Whether two amounts are the same, however they are written.
+/// Whether two quantities are equal, regardless of notation.
 pub fn is_same(one: &str, other: &str) -> bool {
     let close = |one: f64, other: f64| (one - other).abs() <= one.abs().max(other.abs()) * 1e-9;
     parse(one).zip(parse(other)).is_some_and(|(one, other)| close(one, other))
@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_compared_and_not_their_notation() {
+    fn quantities_are_compared_by_value() {
         for (one, other, expected) in [
             ("1000m", "1", true),
             ("1Gi", "1024Mi", true),

@@ -1,8 +1,8 @@
-//! The roles that manifests give to the pods of a service account, as results name them.
+//! The roles that manifests bind to a service account, formatted for results.
 
 use crate::manifests::{Manifest, Manifests, rights};
 
-/// The roles that the account has, by itself or by a group that it is in, each with its binding.
+/// The roles bound to the account, directly or through a group, each with its binding.
 pub fn of(manifests: &Manifests<'_>, namespace: &str, account: &str) -> Vec<String> {
     let role = |binding: &Manifest| {
         let role = binding.object["roleRef"]["name"].as_str().unwrap_or_default();

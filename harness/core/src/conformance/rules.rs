@@ -54,7 +54,7 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     };
     let mut comparison = Comparison::default();
     let kind = context.deployment.workload(name).map_or("Deployment", |workload| workload.kind.as_str());
-    comparison.equal("kind of what is scaled", kind, found["scaleTargetRef"]["kind"].as_str());
+    comparison.equal("scaleTargetRef.kind", kind, found["scaleTargetRef"]["kind"].as_str());
     comparison.number("minReplicas", u64::from(promised.min.value), found["minReplicas"].as_u64().or(Some(1)));
     comparison.number("maxReplicas", u64::from(promised.max), found["maxReplicas"].as_u64());
     for (resource, percent) in [("cpu", promised.cpu_percent), ("memory", promised.memory_percent)] {

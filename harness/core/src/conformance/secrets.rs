@@ -1,5 +1,5 @@
-//! Secrets that the document lists. Gauntlet makes them itself, so their existence proves nothing: what counts is that pods
-//! use them by the names and keys that the document gives.
+//! Checks the Secrets that the document lists. Gauntlet creates them itself, so their existence proves nothing: the
+//! check is that pods reference them by the documented names and keys.
 
 use super::{Comparison, Context};
 use crate::check::CheckResult;
@@ -25,7 +25,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     results.collect()
 }
 
-/// What the document has of a Secret.
+/// A Secret as the document lists it.
 struct Listed<'a> {
     keys: BTreeSet<&'a str>,
     is_required: bool,
@@ -46,7 +46,7 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
             format!("key {key}"),
             listing.keys.contains(key),
             "to be listed",
-            "a pod asks for it, and it is not listed",
+            "referenced by a pod but not listed",
         );
     }
     if listing.is_required {

@@ -1,5 +1,5 @@
-//! Settings of stores: when they write to disk, and when they take a member for lost. Here they are compared as the manifests have
-//! them; a running server tells its own.
+//! Store settings: when data is synced to disk, and when a member is considered failed. This module compares the values
+//! in the manifests; a running server reports its own.
 
 use super::{Comparison, Context};
 use crate::check::CheckResult;
@@ -10,27 +10,27 @@ use crate::duration::HumanDuration;
 use crate::manifests::workload::Workload;
 use crate::proposal::{self, NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
 
-/// A setting that a contract has of the servers of a store.
+/// A server setting that the contract specifies for a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting<'a> {
     /// The name of its check.
     pub check: &'static str,
-    /// What the server calls it.
+    /// The server's name for the setting.
     pub name: &'static str,
     pub expected: String,
     pub promise: Option<&'a Ref>,
 }
 
 impl Setting<'_> {
-    /// Whether a value as the server or its files have it is the expected one.
+    /// Whether a value from the server or its configuration equals the expected one.
     pub fn is_met_by(&self, found: &str) -> bool {
         let same_time =
             || HumanDuration::parse(found).is_some_and(|it| Some(it) == HumanDuration::parse(&self.expected));
         found.eq_ignore_ascii_case(&self.expected) || same_time()
     }
 
-    /// What the server does where nobody says otherwise.
-    fn otherwise(&self) -> String {
+    /// The server's default for the setting.
+    fn server_default(&self) -> String {
         match self.check {
             APPEND_ONLY => "no".to_owned(),
             NODE_TIMEOUT => NODE_TIMEOUT_MS.to_string(),
@@ -43,7 +43,8 @@ const APPEND_ONLY: &str = "append-only-file";
 const NODE_TIMEOUT: &str = "node-timeout";
 const INTERVAL: &str = "sync-interval";
 
-/// The settings that the contract has of a store. A Redis that is promised to write no log may write one.
+/// The settings that the contract specifies for a store. A Redis with `appendOnly: false` may still write an
+/// append-only file.
 pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
     let durability = store.durability();
     let append_only =
@@ -79,14 +80,15 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<CheckResult> {
-    let told = Settings::of(context.manifests, found);
+    let configured = Settings::of(context.manifests, found);
     let results = settings(context.deployment, store).into_iter().filter_map(|setting| {
         let value = match setting.check {
-            INTERVAL => told.sync_interval(),
-            _ => told.directive(setting.name),
+            INTERVAL => configured.sync_interval(),
+            _ => configured.directive(setting.name),
         };
-        // What the manifests do not say may stand in a Secret or in somebody's own image.
-        let value = value.map(str::to_owned).or_else(|| is_known(found, &told).then(|| setting.otherwise()))?;
+        // A setting that the manifests lack may be in a Secret or a custom image.
+        let value =
+            value.map(str::to_owned).or_else(|| is_known(found, &configured).then(|| setting.server_default()))?;
         let mut comparison = Comparison::default();
         comparison.expect(setting.name, setting.is_met_by(&value), &setting.expected, &value);
         context.result(setting.check, found.name, setting.promise, comparison)
@@ -94,8 +96,8 @@ fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<C
     results.collect()
 }
 
-/// Whether its servers do what their documentation says where the manifests say nothing.
-fn is_known(workload: &Workload<'_>, told: &Settings) -> bool {
+/// Whether the documented server defaults apply to settings that the manifests lack.
+fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
     let mut images = workload.containers().filter_map(|container| container["image"].as_str());
-    told.are_whole() && images.all(proposal::is_at_hand)
+    configured.are_whole() && images.all(proposal::is_at_hand)
 }

@@ -1,4 +1,4 @@
-//! Each property that is compared, held and broken.
+//! Tests of each compared property, held and broken.
 
 use super::*;
 use crate::{Contract, Outcome, yaml};
@@ -39,7 +39,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "HorizontalPodAutoscaler/cordum-api-gateway",
             "/spec/scaleTargetRef/kind",
             json!("StatefulSet"),
-            "scaling autoscaler cordum-api-gateway: kind of what is scaled is StatefulSet, promised Deployment",
+            "scaling autoscaler cordum-api-gateway: scaleTargetRef.kind is StatefulSet, promised Deployment",
         ),
         (
             "ServiceMonitor/cordum-redis",
@@ -69,7 +69,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "ConfigMap/cordum-pools",
             "/data/pools.yaml",
             json!("API_KEY: opensesame\n"),
-            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is written out",
+            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is in plain text",
         ),
         (gateway, "/spec/replicas", json!(1), "replicas replicas cordum-api-gateway: replicas is"),
         (
@@ -144,7 +144,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
 }
 
 #[test]
-fn workloads_that_nobody_listed_keep_to_the_security_of_all() {
+fn unlisted_workloads_must_meet_the_security_context() {
     let mut objects = objects();
     let pod = json!({"serviceAccountName": "cordum", "automountServiceAccountToken": false,
         "containers": [{"name": "main", "image": "busybox"}]});
@@ -167,7 +167,7 @@ fn an_account_that_needs_no_api_has_no_roles() {
 }
 
 #[test]
-fn a_required_secret_is_no_option() {
+fn required_secret_must_not_be_optional() {
     let mut objects = objects();
     let dashboard =
         objects.iter_mut().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "cordum-dashboard");
@@ -196,7 +196,7 @@ fn a_workload_of_another_kind_or_none_is_found() {
 }
 
 #[test]
-fn a_workload_of_other_overlays_alone_is_not_to_be_there() {
+fn workload_of_other_overlays_must_be_absent() {
     let base = include_str!("../../../../scenarios/systems/cordum/deploy/k8s/base.yaml");
     let base = yaml::parse_all("base.yaml", base).unwrap();
     let nats = base.into_iter().find(|it| it["kind"] == "Deployment" && it["metadata"]["name"] == "nats").unwrap();
@@ -209,13 +209,13 @@ fn a_workload_of_other_overlays_alone_is_not_to_be_there() {
     };
     let expected = "inventory workload nats: Deployment is in production, promised only in base and local";
     assert_eq!(with("Deployment", "cordum"), [expected]);
-    // Another one of that name is none of the contract's.
+    // Another workload with the same name is not the contract's.
     assert!(!with("Deployment", "other").iter().any(|one| one.starts_with("inventory")));
     assert!(!with("DaemonSet", "cordum").iter().any(|one| one.starts_with("inventory")));
 }
 
 #[test]
-fn what_scenarios_would_stumble_over_is_found_without_any_promise() {
+fn misfits_are_found_without_a_promise() {
     let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
     let found = |change: &dyn Fn(&mut Value)| {

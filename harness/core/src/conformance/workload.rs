@@ -1,4 +1,4 @@
-//! Workloads: what the inventory says of them, and the security that their pods keep to.
+//! Conformance of workloads: their inventory entries and the security contexts of their pods.
 
 use super::{Comparison, Context, rights};
 use crate::check::{Check, CheckResult, Situation, Subject};
@@ -14,8 +14,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     listed.chain(of_unlisted(context)).chain(of_other_overlays(context)).collect()
 }
 
-/// Workloads that are there, though the contract lists them for other overlays alone. Each breaks the promise that it has there, where
-/// that is one of this overlay, too.
+/// Workloads that are deployed although the contract lists them only for other overlays. Each breaks its promise, if
+/// that promise also applies to this overlay.
 fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
@@ -39,7 +39,7 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     results
 }
 
-/// Pods of workloads that the contract does not list, where it has a security context for these.
+/// Checks workloads that the contract does not list, if it has a security context for them.
 fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = context.manifests.all.iter().copied();
     let all = all.filter_map(|manifest| Found::of(manifest).or_else(|| Found::of_pod(manifest)));
@@ -51,7 +51,12 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let mut results = Vec::new();
     for promised in context.deployment.security_of_unlisted() {
         results.extend(unlisted.iter().filter_map(|found| {
-            context.result("security", found.name, promised.promise.as_ref(), keeps_to(context, promised, found))
+            context.result(
+                "security",
+                found.name,
+                promised.promise.as_ref(),
+                compare_security(context, promised, found),
+            )
         }));
     }
     results
@@ -65,7 +70,8 @@ pub fn misfits(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
     named.collect()
 }
 
-/// A broken result for each workload that has fewer replicas than promised, unless that is accepted or nobody has confirmed it.
+/// A broken result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
+/// or unconfirmed.
 pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let Deployment { contract, overlay_name, .. } = context.deployment;
     let broken = context.deployment.workloads().filter_map(|promised| {
@@ -127,12 +133,12 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
     let security =
         security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
     results.extend(security.and_then(|promised| {
-        context.result("security", name, promised.promise.as_ref(), keeps_to(context, promised, found))
+        context.result("security", name, promised.promise.as_ref(), compare_security(context, promised, found))
     }));
     results
 }
 
-/// A workload that is not there, or of another kind.
+/// The comparison for a workload that is missing or of another kind.
 fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
     let (namespace, name) = (promised.namespace.as_str(), promised.name.as_str());
     let others =
@@ -148,12 +154,12 @@ fn absent(context: &Context<'_>, promised: &Workload) -> Comparison {
 
 fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> Comparison {
     let mut comparison = Comparison::default();
-    // Containers need not list their ports: Kubernetes only tells people of them.
+    // Containers need not list their ports: the list is only informational.
     let ports = context.manifests.ports(found);
     for port in &promised.ports {
         let number = port.port.value;
         let is_there = ports.iter().any(|(_, known)| *known == number);
-        let nowhere = "no container lists it, no probe asks it, and no Service sends there";
+        let nowhere = "not used by any container, probe or Service";
         comparison.expect(format!("port {number}"), is_there, "to be a port of its pods", nowhere);
     }
     let main = main_container(promised, found);
@@ -186,12 +192,7 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
         comparison.quantity("storage", storage, &claims[0]["spec"]["resources"]["requests"]["storage"]);
     }
     if context.deployment.is_spread(promised) {
-        comparison.expect(
-            "spread over nodes",
-            is_spread(found),
-            "anti-affinity by node",
-            "nothing keeps its pods apart",
-        );
+        comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", "not configured");
     }
     comparison
 }
@@ -202,7 +203,7 @@ fn main_container<'a>(promised: &Workload, found: &Found<'a>) -> &'a Value {
     named.or_else(|| found.containers().next()).unwrap_or(&Value::Null)
 }
 
-/// Whether something tells its pods to prefer or to need different nodes, and means its own pods.
+/// Whether pod anti-affinity or a topology spread constraint spreads the workload's own pods over nodes.
 fn is_spread(found: &Found<'_>) -> bool {
     let spec = found.spec();
     let rules = &spec["affinity"]["podAntiAffinity"];
@@ -217,20 +218,25 @@ fn is_spread(found: &Found<'_>) -> bool {
     required.chain(preferred).chain(constraints).any(keeps_apart)
 }
 
-fn keeps_to(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Comparison {
+fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     let pod = found.spec();
     let of_pod = &pod["securityContext"];
     for container in found.all_containers() {
         let name = container["name"].as_str().unwrap_or_default();
-        // A container's own setting outweighs that of its pod.
+        // A container's setting overrides the pod's.
         let setting = |key: &str| match &container["securityContext"][key] {
             Value::Null => &of_pod[key],
             own => own,
         };
         let mut flag = |key: &str, expected: bool| {
             let found = setting(key).as_bool();
-            comparison.expect(format!("{key} of {name}"), found == Some(expected), &expected.to_string(), &said(found));
+            comparison.expect(
+                format!("{key} of {name}"),
+                found == Some(expected),
+                &expected.to_string(),
+                &value_or_nothing(found),
+            );
         };
         if promised.run_as_non_root {
             flag("runAsNonRoot", true);
@@ -244,7 +250,7 @@ fn keeps_to(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Co
         for (key, id) in [("runAsUser", promised.run_as_user), ("runAsGroup", promised.run_as_group)] {
             let Some(id) = id else { continue };
             let found = setting(key).as_i64();
-            comparison.expect(format!("{key} of {name}"), found == Some(id), &id.to_string(), &said(found));
+            comparison.expect(format!("{key} of {name}"), found == Some(id), &id.to_string(), &value_or_nothing(found));
         }
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
@@ -257,7 +263,7 @@ fn keeps_to(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Co
     }
     if let Some(group) = promised.fs_group {
         let found = of_pod["fsGroup"].as_i64();
-        comparison.expect("fsGroup", found == Some(group), &group.to_string(), &said(found));
+        comparison.expect("fsGroup", found == Some(group), &group.to_string(), &value_or_nothing(found));
     }
     if let Some(account) = &promised.service_account {
         comparison.equal("ServiceAccount", account, pod["serviceAccountName"].as_str());
@@ -266,7 +272,8 @@ fn keeps_to(context: &Context<'_>, promised: &Security, found: &Found<'_>) -> Co
     comparison
 }
 
-/// What its pods can ask of the Kubernetes API. Without a token mounted, an account with rights gives them to whoever mounts one.
+/// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
+/// that mounts one.
 fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Found<'_>) {
     let pod = found.spec();
     let account = pod["serviceAccountName"].as_str().unwrap_or("default");
@@ -284,6 +291,6 @@ fn mounted(is_mounted: bool) -> String {
     if is_mounted { "mounted" } else { "not mounted" }.to_owned()
 }
 
-fn said<T: ToString>(found: Option<T>) -> String {
+fn value_or_nothing<T: ToString>(found: Option<T>) -> String {
     found.map_or_else(|| "nothing".to_owned(), |found| found.to_string())
 }

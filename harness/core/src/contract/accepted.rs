@@ -1,4 +1,4 @@
-//! Failures that are known and put up with for now: they are reported, and decide no verdict.
+//! Accepted failures: known failures that are reported but do not affect the verdict.
 
 use super::deployment::Deployment;
 use super::model::{Only, Ref};
@@ -11,18 +11,18 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AcceptedFailure {
-    /// Id of a promise, or of what is [expected](crate::expectation) of every deployment and no promise says.
+    /// Id of a promise, or of an [expectation](crate::expectation) that no promise covers.
     pub promise: Ref,
     /// Only this check, such as `redis.failover/replica-takeover`.
     #[serde(default)]
     pub check: Option<String>,
-    /// Only where the check is about this, as reports name it.
+    /// Only checks with this subject, as reports name it.
     #[serde(default)]
     pub subject: Option<String>,
     #[serde(default)]
     pub overlays: Only,
     pub reason: Located<String>,
-    /// Where people can read more, such as an issue.
+    /// A link to details, such as an issue.
     #[serde(default)]
     pub link: Option<String>,
     /// The last day on which the failure is accepted, such as `2027-03-31`. After it the promise is judged again.
@@ -56,12 +56,12 @@ impl Accepted {
     }
 }
 
-/// The result as it counts where these failures are accepted.
+/// Marks the result as accepted if one of these entries covers it.
 pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
     if accepted.iter().any(|one| one.covers(&result.check)) { result.accepted() } else { result }
 }
 
-/// Whether a text is a day of the calendar as ISO 8601 writes it; such texts sort as their days do.
+/// Whether a text is a valid ISO 8601 calendar date. Such texts sort chronologically.
 pub fn is_day(text: &str) -> bool {
     let numbers: Vec<&str> = text.split('-').collect();
     let [year, month, day] = numbers[..] else { return false };
@@ -73,14 +73,14 @@ pub fn is_day(text: &str) -> bool {
     has_lengths && date().is_some()
 }
 
-/// The day of a time in seconds since 1970, in UTC.
+/// The UTC date of a Unix time in seconds.
 pub fn day(unix_seconds: i64) -> String {
     let at = time::OffsetDateTime::from_unix_timestamp(unix_seconds).unwrap_or(time::OffsetDateTime::UNIX_EPOCH);
     format!("{:04}-{:02}-{:02}", at.year(), u8::from(at.month()), at.day())
 }
 
 impl Deployment<'_> {
-    /// What is accepted on that day, and a sentence for each entry that has ended before it.
+    /// The failures accepted on `today`, and a message for each entry that has expired.
     pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<String>) {
         let (mut accepted, mut ended) = (Vec::new(), Vec::new());
         for entry in self.accepted_failures() {
@@ -148,7 +148,7 @@ accepted:
     }
 
     #[test]
-    fn mistakes_in_entries_are_told_with_their_place() {
+    fn invalid_entries_are_reported_with_their_location() {
         for (entry, expected) in [
             (
                 "  - {promise: update, reason: known}\n",
@@ -156,7 +156,7 @@ accepted:
             ),
             // It would accept everything else that the promise covers.
             ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
-            ("  - {promise: updates, reason: known, until: 2027-02-30}\n", "`2027-02-30` is no day"),
+            ("  - {promise: updates, reason: known, until: 2027-02-30}\n", "`2027-02-30` is not a valid date"),
             ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
         ] {
             let problems = Contract::parse("system.yaml", &format!("{SHOP}{entry}")).unwrap_err().to_string();
@@ -165,7 +165,7 @@ accepted:
     }
 
     #[test]
-    fn days_are_those_of_the_calendar() {
+    fn only_valid_calendar_dates_are_accepted() {
         let days = [("2028-02-29", true), ("2027-02-29", false), ("2027-3-1", false), ("tomorrow", false), ("", false)];
         for (text, expected) in days {
             assert_eq!(is_day(text), expected, "{text}");

@@ -1,16 +1,16 @@
-//! What accounts of pods may do with the Kubernetes API, and that they may do nothing else.
+//! The complete Kubernetes API permissions of service accounts.
 
 use super::model::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 
-/// A ServiceAccount with everything that it may do. What is not listed is denied to it, in every namespace.
+/// A ServiceAccount with all its permissions. Anything not listed must be denied, in every namespace.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccountAccess {
     pub account: Located<String>,
     pub namespace: Ref,
-    /// Without an entry it may do nothing.
+    /// If empty, the account has no permissions.
     #[serde(default)]
     pub may: Vec<Permission>,
     pub promise: Ref,
@@ -22,14 +22,14 @@ pub struct AccountAccess {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Permission {
-    /// As roles have them, such as `get`. `*` stands for all.
+    /// RBAC verbs, such as `get`. `*` stands for all.
     pub verbs: Vec<Located<String>>,
-    /// As `kubectl` has them: `secrets`, `pods/exec`, `deployments.apps`, `deployments.apps/scale`. `*` stands for all.
+    /// In `kubectl` notation: `secrets`, `pods/exec`, `deployments.apps`, `deployments.apps/scale`. `*` stands for all.
     pub resources: Vec<Located<String>>,
     /// Only objects of these names.
     #[serde(default)]
     pub names: Vec<String>,
-    /// In all namespaces, and of what is in none.
+    /// In all namespaces, and on cluster-scoped resources.
     #[serde(default)]
     pub everywhere: bool,
 }

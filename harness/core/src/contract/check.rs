@@ -1,4 +1,4 @@
-//! The contract against itself: every dangling reference and every contradiction, with where it stands.
+//! Validates a contract: finds every dangling reference and contradiction, with its location.
 
 mod contradictions;
 mod names;
@@ -41,7 +41,7 @@ impl<'a> Findings<'a> {
         self.problems.push(problem);
     }
 
-    /// `reference` must be one of `known`, which are `what`s.
+    /// Reports `reference` unless it is in `known`. `what` names its kind in the message.
     fn known(&mut self, what: &str, reference: &Ref, known: &[&str]) {
         if known.contains(&reference.as_str()) {
             return;

@@ -1,4 +1,4 @@
-//! The contract as one overlay deploys it: what the overlay does not have is left out, what it overrides is resolved.
+//! The view of a contract for one overlay: entries of other overlays are omitted, and overrides are resolved.
 
 use super::accepted::AcceptedFailure;
 use super::access::AccountAccess;
@@ -38,23 +38,23 @@ impl Contract {
         Some(Deployment { contract: self, overlay_name: name, overlay })
     }
 
-    /// Whether a promise counts for nothing yet, since it or the figures that it is held to are unconfirmed.
+    /// Whether a promise or its objectives are unconfirmed, so that it does not affect the verdict.
     pub fn is_unconfirmed(&self, promise: &str) -> bool {
         let objectives = &self.objectives;
-        let figures = (objectives.drain.iter().map(|x| (&x.promise, x.unconfirmed)))
+        let limits = (objectives.drain.iter().map(|x| (&x.promise, x.unconfirmed)))
             .chain(objectives.failover.iter().map(|x| (&x.promise, x.unconfirmed)))
             .chain(objectives.consensus.iter().map(|x| (&x.promise, x.unconfirmed)))
             .chain(self.network.iter().map(|x| (&x.promise, x.unconfirmed)));
-        let mut figures = figures.filter(|(_, unconfirmed)| *unconfirmed);
-        self.promise(promise).is_some_and(|promise| promise.unconfirmed) || figures.any(|(id, _)| id.value == promise)
+        let mut limits = limits.filter(|(_, unconfirmed)| *unconfirmed);
+        self.promise(promise).is_some_and(|promise| promise.unconfirmed) || limits.any(|(id, _)| id.value == promise)
     }
 
-    /// Ids of the promises that nobody has confirmed.
+    /// Ids of the unconfirmed promises.
     pub fn unconfirmed_promises(&self) -> impl Iterator<Item = &str> {
         self.promises.iter().map(|promise| promise.id.value.as_str()).filter(|id| self.is_unconfirmed(id))
     }
 
-    /// The promise that a check is for: that of this id, or the one that says the same as the expectation of this id.
+    /// The promise that a check counts for: the one that lists `id` under `expectations`, or else `id` itself.
     pub fn promise_of<'a>(&'a self, id: &'a str) -> &'a str {
         let says_so = |promise: &&Promise| promise.expectations.iter().any(|expected| expected.value == id);
         self.promises.iter().find(says_so).map_or(id, |promise| &promise.id.value)
@@ -102,7 +102,7 @@ impl<'a> Deployment<'a> {
         accepted_failures: |c| &c.accepted => AcceptedFailure;
     }
 
-    /// Security contexts that also pods have to keep to which the contract does not list, where their promise is made.
+    /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
         let is_promised = move |id: &Ref| self.promises().any(|promise| promise.id.value == id.value);
         self.contract.security.iter().filter(move |it| it.unlisted && it.promise.as_ref().is_none_or(is_promised))
@@ -135,36 +135,36 @@ impl<'a> Deployment<'a> {
         workload.spread && exists(&workload.spread_in, self.overlay_name)
     }
 
-    /// How the store of that name survives the loss of a primary, where it promises to.
+    /// The failover objective of the named store, if it has one.
     pub fn failover(self, store: &str) -> Option<&'a Failover> {
         let mut promised = self.contract.objectives.failover.iter().filter(|it| self.is_promised(&it.promise));
         promised.find(|failover| failover.store.value == store)
     }
 
-    /// What clients of that Service may notice, where the contract says so.
+    /// The contract's entry for an endpoint, if it has one.
     pub fn serving(self, endpoint: &Endpoint) -> Option<&'a Serving> {
         let is_named = |serving: &&Serving| serving.name.as_ref().is_some_and(|name| name.value == endpoint.name);
         let is_its = |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
         self.endpoints().find(is_named).or_else(|| self.endpoints().find(is_its))
     }
 
-    /// How the store of that name survives the loss of members that vote, where it promises to.
+    /// The consensus objective of the named store, if it has one.
     pub fn consensus(self, store: &str) -> Option<&'a Consensus> {
         let mut promised = self.contract.objectives.consensus.iter().filter(|it| self.is_promised(&it.promise));
         promised.find(|consensus| consensus.store.value == store)
     }
 
-    /// Whether it is no promise of other overlays alone: a store of the same name may promise less in this one.
+    /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.
     fn is_promised(self, promise: &Ref) -> bool {
         self.contract.promise(&promise.value).is_none_or(|it| exists(&it.overlays, self.overlay_name))
     }
 
-    /// The ways that lead to this overlay.
+    /// The migrations to this overlay.
     pub fn migrations(self) -> impl Iterator<Item = &'a Migration> {
         self.contract.migrations.iter().filter(move |migration| migration.to.value == self.overlay_name)
     }
 
-    /// Where the document makes the promise; the id itself if it were unknown, which parsing rules out.
+    /// Where the document makes the promise. Empty for an unknown promise, which parsing rules out.
     pub fn reference(self, promise: &Ref) -> &'a str {
         self.contract.promise(&promise.value).map_or("", |promise| &promise.reference)
     }

@@ -1,4 +1,4 @@
-//! Which scenarios judge a promise: those that look at the entries of the contract which refer to it. Reports say with this why
+//! Maps each promise to the scenarios that check the contract entries referring to it. Reports use this to explain why
 //! a promise was not judged.
 
 use super::deployment::Deployment;
@@ -8,15 +8,15 @@ use super::store::StoreKind;
 use crate::{conformance, expectation};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the manifests alone decide.
+/// The scenario that checks only the manifests.
 const CONFORMANCE: &str = "deployment.conformance";
 
 /// The promise that an entry refers to, if any, and a scenario that judges the entry.
 type Judged<'a> = (Option<&'a Ref>, &'static str);
 
 impl Deployment<'_> {
-    /// The scenarios that judge each promise of this overlay. A promise that is missing has no entry that refers to it, so nothing
-    /// judges it. Others may look at a promise too, such as everything that keeps clients of a store busy.
+    /// The scenarios that judge each promise of this overlay. A promise is missing if no entry refers to it. Other
+    /// scenarios may check a promise too, such as all that run load against a store.
     pub fn judges(self) -> BTreeMap<String, BTreeSet<String>> {
         let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         let mut add = |promise: &str, scenario: &str| {
@@ -106,7 +106,7 @@ impl Deployment<'_> {
     }
 }
 
-/// What tries a store itself, and what tries its backups.
+/// The scenario that tests a store, and the one that tests its backups.
 fn judges_of_store(kind: &StoreKind) -> (&'static str, &'static str) {
     match kind {
         StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => ("redis.failover", "backup.redis"),
@@ -116,18 +116,18 @@ fn judges_of_store(kind: &StoreKind) -> (&'static str, &'static str) {
     }
 }
 
-/// The scenario that tries what is [expected](expectation) of every deployment.
+/// The scenario that tests an [expectation](expectation).
 fn judge_of_expectation(id: &str) -> Option<&'static str> {
     let judges = [
         (expectation::ACCEPTED, "deployment.ready"),
         (expectation::REFERS, "deployment.ready"),
         (expectation::STARTS, "deployment.ready"),
         (expectation::STAYS_READY, "deployment.ready"),
-        (expectation::NOT_WARNED_OF, "deployment.ready"),
+        (expectation::NO_WARNING_EVENTS, "deployment.ready"),
         (expectation::HAS_MEMORY, "deployment.ready"),
         (expectation::ANSWERS, "deployment.ready"),
-        (expectation::LEADS_IN, "ingress.routes"),
-        (expectation::DOES_AS_SET, "ingress.routes"),
+        (expectation::INGRESS_ROUTES, "ingress.routes"),
+        (expectation::INGRESS_SETTINGS, "ingress.routes"),
         (expectation::RESTARTS, "release.restart"),
         (expectation::ROLLS_BACK, "release.rollback"),
         (expectation::UPGRADES, "release.upgrade"),
@@ -143,8 +143,8 @@ fn judge_of_expectation(id: &str) -> Option<&'static str> {
 }
 
 impl Contract {
-    /// The program that has to keep the promise, where it does not run: a stand-in does in its place, or there are only the
-    /// definitions of its custom resources. What holds of such a promise is that it is configured.
+    /// The program that enforces the promise, if it does not run: a stand-in replaces it, or only its CRDs are
+    /// installed. Such a promise can only be shown to be configured.
     pub fn absent_program<'a>(&self, promise: &'a Promise) -> Option<&'a str> {
         let program = promise.enforced_by.as_ref()?;
         let mut images = self.images.iter().filter(|image| image.name.value == program.value);
@@ -169,7 +169,7 @@ promises:
   - {id: fast, says: the cache is fast, reference: README, enforcedBy: shop/cache}
   - {id: nodes, says: nodes can be drained, reference: README, expectations: [kubernetes.drains]}
   - {id: others, says: other pods have no root either, reference: README}
-  - {id: nobody, says: nothing refers to this, reference: README}
+  - {id: unreferenced, says: nothing refers to this, reference: README}
 prerequisites: {namespaces: [shop], crds: [{path: crds.yaml, from: Kyverno}]}
 images:
   - {name: shop/web, runs: {listener: [80]}}
@@ -192,7 +192,7 @@ objectives: {}
             ("base", "rights", Some("deployment.conformance")),
             ("base", "others", Some("deployment.conformance")),
             ("base", "nodes", Some("drain.nodes")),
-            ("production", "nobody", None),
+            ("production", "unreferenced", None),
         ] {
             let judges = contract.deployment(Some(overlay)).unwrap().judges();
             let found = judges.get(promise).map(|scenarios| scenarios.iter().map(String::as_str).collect::<Vec<_>>());

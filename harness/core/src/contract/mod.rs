@@ -6,16 +6,16 @@
 //! - [`access`]: what accounts may do with the Kubernetes API; [`volumes`]: what volumes do
 //! - [`tokens`]: requests that need a valid token
 //! - [`store`]: data stores, backups
-//! - [`migration`]: the way from one overlay to another
+//! - [`migration`]: migrations from one overlay to another
 //! - [`object`]: fields of single objects
 //! - [`policy`]: budgets, quorums, quota, autoscaling, ingress, monitoring
-//! - [`series`]: examples of what a metric does, for alerts
-//! - [`network`]: who may reach whom, and what follows for one cell of the matrix
+//! - [`series`]: example time series for testing alerts
+//! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
 //! - [`troubleshooting`]: symptoms and their causes; [`procedure`]: commands as they are printed
 //! - [`objective`]: steady state, pipeline, budgets of time and loss
-//! - [`check`]: the file against itself: dangling references and contradictions
+//! - [`check`]: validation: dangling references and contradictions
 //! - [`deployment`]: the contract as one overlay deploys it
-//! - [`accepted`]: failures that are known and decide nothing
+//! - [`accepted`]: known failures that do not affect the verdict
 //! - [`judged_by`]: which scenarios judge a promise
 
 pub mod accepted;
@@ -71,7 +71,7 @@ impl Contract {
     /// ```
     ///
     /// # Errors
-    /// The first mistake of form, or else every dangling reference and contradiction.
+    /// The first syntax or schema error, or else every dangling reference and contradiction.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
         let mut contract: Self = yaml::parse(file, text).map_err(|problem| Problems(vec![*problem]))?;
         contract.fill_references();

@@ -28,12 +28,12 @@ pub type Only = Vec<Ref>;
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Contract {
-    /// The name by which `--system` knows it.
+    /// The name that `--system` takes.
     pub name: Located<String>,
     pub title: String,
     /// The document that the promises are taken from.
     pub document: String,
-    /// Where that document can be read, for reports to link.
+    /// The document's URL, for links in reports.
     #[serde(default)]
     pub document_url: Option<Located<String>>,
     pub overlays: BTreeMap<String, Overlay>,
@@ -43,10 +43,10 @@ pub struct Contract {
     pub images: Vec<Image>,
     #[serde(default)]
     pub security: Vec<Security>,
-    /// What accounts may do with the Kubernetes API, and nothing else.
+    /// The complete Kubernetes API permissions of service accounts.
     #[serde(default)]
     pub access: Vec<AccountAccess>,
-    /// What is answered only with a valid token.
+    /// Paths that require a valid token.
     #[serde(default)]
     pub tokens: Vec<TokenCheck>,
     pub workloads: Vec<Workload>,
@@ -62,7 +62,7 @@ pub struct Contract {
     pub network: Option<Network>,
     #[serde(default)]
     pub backups: Vec<Backup>,
-    /// From one overlay to another, with the data.
+    /// Migrations between overlays that preserve the data.
     #[serde(default)]
     pub migrations: Vec<Migration>,
     #[serde(default)]
@@ -88,23 +88,23 @@ pub struct Contract {
     pub procedures: Vec<Procedure>,
     #[serde(default)]
     pub pipelines: Vec<Pipeline>,
-    /// What clients ask of Services, and what they may notice.
+    /// The requests that clients send to Services, and their limits.
     #[serde(default)]
     pub endpoints: Vec<Serving>,
     #[serde(default)]
     pub steady_state: SteadyState,
     #[serde(default)]
     pub objectives: Objectives,
-    /// Ids of what is [expected](crate::expectation) of every deployment and not of this one.
+    /// Ids of [expectations](crate::expectation) that do not apply to this system.
     #[serde(default)]
     pub disabled: Vec<Ref>,
-    /// Failures that are known.
+    /// Known failures that do not affect the verdict.
     #[serde(default)]
     pub accepted: Vec<AcceptedFailure>,
 }
 
 impl Contract {
-    /// Puts in the references that the file leaves out: reports show one for each promise and row.
+    /// Fills in default references: reports show one for each promise and network rule.
     pub(super) fn fill_references(&mut self) {
         for promise in self.promises.iter_mut().filter(|promise| promise.reference.is_empty()) {
             promise.reference.clone_from(&self.document);
@@ -123,19 +123,19 @@ impl Contract {
 pub struct Overlay {
     /// A kustomization folder, a Helm chart or one manifest, relative to the contract.
     pub path: Located<String>,
-    /// Of a chart: files of values, relative to the contract. Later ones win.
+    /// For a chart: values files, relative to the contract. Later ones take precedence.
     #[serde(default)]
     pub values: Vec<String>,
-    /// Of a chart: the namespace of its release, and of its objects that name none. Else `default`.
+    /// For a chart: the namespace of the release and of objects without one. Defaults to `default`.
     #[serde(default)]
     pub namespace: Option<Ref>,
-    /// The same, rendered, for machines without kustomize or Helm; relative to the contract.
+    /// The pre-rendered manifests, for machines without kustomize or Helm; relative to the contract.
     #[serde(default)]
     pub rendered: Option<Located<String>>,
-    /// What a reader has to know of every result from it, such as that it stands for something else.
+    /// A caveat for every result from this overlay, such as that it stands in for something else.
     #[serde(default)]
     pub remark: Option<String>,
-    /// Used when `--overlay` is not given; exactly one overlay says so.
+    /// Used when `--overlay` is not given. Exactly one overlay must set it.
     #[serde(default)]
     pub default: bool,
 }
@@ -149,29 +149,29 @@ pub struct Promise {
     /// Where the document says so; without it, the document as a whole.
     #[serde(default)]
     pub reference: String,
-    /// The part of the document's address that leads to this place.
+    /// The URL fragment that links to this passage of the document.
     #[serde(default)]
     pub at: Option<Located<String>>,
     /// The passage, word for word.
     #[serde(default)]
     pub quote: Option<String>,
-    /// Ids of what is [expected](crate::expectation) of every deployment and says the same: it is checked for this promise.
+    /// Ids of equivalent [expectations](crate::expectation): their checks count for this promise.
     #[serde(default)]
     pub expectations: Vec<Located<String>>,
-    /// The program that has to keep it: the name of an image under `images`, or who brings the definitions under `crds`. Where a
-    /// stand-in runs in its place, or nothing does, reports say *configured, not proven* of what holds.
+    /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
+    /// stand-in or nothing runs in its place, a promise that holds is reported as *configured, not proven*.
     #[serde(default)]
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract judges it, since it is not about what is deployed here.
     #[serde(default)]
     pub judged_in: Option<String>,
-    /// Where the document promises it.
+    /// The overlays to which the promise applies.
     #[serde(default)]
     pub overlays: Only,
-    /// Proposed by a program and not yet confirmed by a person: it is looked at and told, and decides nothing.
+    /// Generated and not yet confirmed by a person: it is checked and reported, but does not affect the verdict.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
 
-/// Equal labels, all of which a pod must have.
+/// An equality-based label selector: a pod must have all the labels.
 pub type Labels = BTreeMap<String, String>;

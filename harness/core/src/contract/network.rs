@@ -1,8 +1,9 @@
-//! Who may reach whom: the rows of the document's tables, and what follows for one cell of the matrix.
+//! The network rules of a contract, from the document's tables, and the expectation for each cell of the network
+//! matrix.
 //!
-//! A connection needs both of its ends: the source's egress and the destination's ingress. Where an end is restricted,
-//! only what a row lists is allowed there; where it is not, a row can still say that something is meant to work. A cell
-//! that no row covers and no restriction denies is left open by the document.
+//! A connection must be allowed by both the source's egress and the destination's ingress. A restricted end allows only
+//! what a row lists; for an unrestricted end, a row can still state that a connection must work. A cell that no row
+//! covers and no restriction denies is left open by the document.
 
 use super::model::{Labels, Only, Ref};
 use crate::yaml::Located;
@@ -10,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Who may reach whom.
+/// The allowed connections between workloads and peers.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Network {
@@ -20,27 +21,27 @@ pub struct Network {
     /// Workloads that may only reach listed destinations; peers as above.
     #[serde(default)]
     pub restricted_egress: Vec<Ref>,
-    /// Parties that the document names and that are no workloads of the system.
+    /// Sources and destinations that the document names and that are not workloads of the system.
     #[serde(default)]
     pub peers: Vec<Peer>,
-    /// Whom destinations accept.
+    /// Allowed incoming connections.
     #[serde(default)]
     pub ingress: Vec<Rule>,
-    /// Whom sources may reach.
+    /// Allowed outgoing connections.
     #[serde(default)]
     pub egress: Vec<Rule>,
-    /// What the document can be read either way about: probed and told, never judged.
+    /// Connections on which the document is ambiguous: probed and reported, never judged.
     #[serde(default)]
     pub open: Vec<Rule>,
     pub promise: Ref,
-    /// Whom it restricts was proposed by a program and not yet confirmed by a person: nothing of it is judged.
+    /// The restrictions were generated and not yet confirmed by a person: none of them is judged.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
     #[serde(default)]
     pub overlays: Only,
 }
 
-/// Pods of somebody else, known by where they live and what they are labelled.
+/// Pods outside the system, identified by namespace and labels.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Peer {
@@ -48,7 +49,7 @@ pub struct Peer {
     pub namespace: String,
     #[serde(default)]
     pub labels: Labels,
-    /// Proposed by a program and not yet confirmed by a person: what it reaches is told, never judged.
+    /// Generated and not yet confirmed by a person: its connections are reported, never judged.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
@@ -59,15 +60,15 @@ pub struct Peer {
 pub struct Rule {
     pub from: Vec<Ref>,
     pub to: Vec<Ref>,
-    /// Without any, every port.
+    /// Empty means every port.
     #[serde(default)]
     pub ports: Vec<Located<u16>>,
     #[serde(default = "tcp")]
     pub protocols: Vec<Protocol>,
-    /// The row of the document, or why it leaves this open; without it, the two ends.
+    /// The row of the document, or why it leaves this open. Defaults to the sources and destinations.
     #[serde(default)]
     pub reference: String,
-    /// Proposed by a program and not yet confirmed by a person: what it covers is told, never judged.
+    /// Generated and not yet confirmed by a person: the connections it covers are reported, never judged.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
@@ -92,8 +93,8 @@ impl fmt::Display for Protocol {
     }
 }
 
-/// Parties that every cluster has: its DNS, its API, its nodes, hosts outside of it, the cloud's metadata service; and
-/// `anywhere`, which is everybody.
+/// Peers that every cluster has: its DNS, API server and nodes, external hosts, and the cloud's metadata service.
+/// `anywhere` matches everything.
 pub const BUILTIN_PEERS: [&str; 6] = ["dns", "api-server", "nodes", "outside", "metadata", ANYWHERE];
 
 const ANYWHERE: &str = "anywhere";
@@ -126,7 +127,7 @@ impl Expected {
     }
 }
 
-/// One question to the contract. A party that the document does not name is `None`.
+/// A connection to look up in the contract. An end that the document does not name is `None`.
 #[derive(Debug, Clone, Copy)]
 pub struct Question<'a> {
     pub from: Option<&'a str>,
@@ -136,7 +137,7 @@ pub struct Question<'a> {
 }
 
 impl Rule {
-    /// Whom it is about, in words.
+    /// The rule's sources and destinations, as text.
     pub(super) fn ends(&self) -> String {
         let names = |parties: &[Ref]| parties.iter().map(|party| party.as_str()).collect::<Vec<&str>>().join(", ");
         format!("{} to {}", names(&self.from), names(&self.to))
@@ -153,16 +154,16 @@ impl Rule {
     }
 }
 
-/// What one end of a connection says.
+/// How the rules of one end treat a connection.
 enum End<'a> {
     Listed(&'a str),
-    /// By a row that is unconfirmed.
+    /// Listed by an unconfirmed row.
     Unconfirmed(&'a str),
     NotListed,
     Unrestricted,
 }
 
-/// One end of a connection: its table, whom that restricts, and the column in which it stands.
+/// One end of a connection: its rules, the parties they restrict, its own party, and the rule column that names it.
 struct Side<'a> {
     rules: &'a [Rule],
     restricted: &'a [Ref],
@@ -181,7 +182,8 @@ impl Network {
         }
     }
 
-    /// What a program did not understand of an end denies nothing there. `anywhere` tells nothing of its end.
+    /// An unconfirmed `open` row, generated for a rule that could not be interpreted, that suspends denial at this end.
+    /// Rows with `anywhere` at this end do not.
     fn doubt<'a>(&'a self, side: &Side<'a>, question: Question<'_>) -> Option<&'a Rule> {
         let speaks = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
         self.open.iter().find(|rule| rule.unconfirmed && rule.covers(question) && speaks(rule))
@@ -192,7 +194,8 @@ impl Network {
         self.ingress.iter().chain(&self.egress).chain(&self.open)
     }
 
-    /// The same as if every row were confirmed: what it would come to is worth telling where nothing of it is judged.
+    /// A copy with all ingress rows, egress rows and peers confirmed, to report the would-be outcome when nothing is
+    /// judged.
     pub fn assumed(&self) -> Self {
         let mut assumed = self.clone();
         assumed.ingress.iter_mut().chain(&mut assumed.egress).for_each(|rule| rule.unconfirmed = false);
@@ -263,7 +266,7 @@ open:
     }
 
     #[test]
-    fn what_an_unconfirmed_row_covers_is_open_until_it_is_confirmed() {
+    fn unconfirmed_row_leaves_its_cells_open() {
         use Protocol::Tcp;
         let text = NETWORK
             .replace("reference: out api", "reference: out api, unconfirmed: true")
@@ -285,7 +288,7 @@ open:
     }
 
     #[test]
-    fn an_unconfirmed_peer_is_judged_by_nothing() {
+    fn unconfirmed_peer_is_not_judged() {
         let text = NETWORK.replace("namespace: monitoring}", "namespace: monitoring, unconfirmed: true}");
         let network: Network = crate::yaml::parse("n", &text).unwrap();
         for (to, port, assumed) in [("api", 9090, "allowed"), ("db", 5432, "denied")] {
@@ -296,7 +299,7 @@ open:
     }
 
     #[test]
-    fn what_was_not_understood_of_an_end_denies_nothing_there_and_allows_nothing() {
+    fn unconfirmed_open_row_neither_denies_nor_allows() {
         let doubts = "open:
   - {from: [anywhere], to: [db], ports: [5432], reference: an address, unconfirmed: true}
   - {from: [api], to: [anywhere], reference: a block, unconfirmed: true}

@@ -1,12 +1,13 @@
-//! What the document says of single objects, where no other table has a word for it: settings, images, storage classes, rights.
+//! Promises about fields of individual objects that no other table covers: settings, images, storage classes,
+//! permissions.
 
 use super::model::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// Fields of an object in the manifests. Expected values are parts of the object in its own form; in texts `*` stands for
-/// anything, but for a text that is `*` alone. Amounts are compared, not their notation.
+/// Expected fields of an object in the manifests, written as a partial object. In strings `*` is a wildcard, unless the
+/// string is just `*`. Quantities are compared by value.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ObjectFields {
@@ -16,16 +17,16 @@ pub struct ObjectFields {
     pub name: Option<String>,
     #[serde(default)]
     pub namespace: Option<Ref>,
-    /// Fields that it has. A list may have further elements.
+    /// Required fields. Lists may have further elements.
     #[serde(default)]
     pub has: Value,
-    /// Fields that it has, with nothing else in their lists.
+    /// Required fields whose lists must have no further elements.
     #[serde(default)]
     pub exactly: Value,
-    /// There must be no such object: one that has the fields of `has`, where these are given.
+    /// No such object may exist. If `has` is given, only objects that match it count.
     #[serde(default)]
     pub absent: bool,
-    /// Fields that must not all be so.
+    /// Fields that must not all match.
     #[serde(default)]
     pub lacks: Value,
     pub promise: Ref,

@@ -1,4 +1,4 @@
-//! When the system is in order, what its clients do, and how much of a disturbance they may notice.
+//! The steady state, client traffic, and the limits on what clients may notice of a disruption.
 
 use super::model::{Only, Ref};
 use super::store::SecretKey;
@@ -7,7 +7,7 @@ use crate::yaml::Located;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-/// When the system is in order. All serving workloads of the overlay ready is understood.
+/// The steady state. It always includes that all serving workloads of the overlay are ready.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct SteadyState {
@@ -23,7 +23,7 @@ impl Default for SteadyState {
     }
 }
 
-/// Work that clients hand in and expect to be done exactly once.
+/// Jobs that clients submit and expect to be done exactly once.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pipeline {
@@ -33,9 +33,9 @@ pub struct Pipeline {
     /// The workloads that do the work.
     #[serde(default)]
     pub workers: Vec<Ref>,
-    /// `POST` here hands in a job.
+    /// A `POST` to this URL submits a job.
     pub submit_url: String,
-    /// `GET` here, with `{id}` replaced, tells the state of a job.
+    /// A `GET` of this URL, with `{id}` replaced, returns the state of a job.
     pub status_url: String,
     /// The header that carries the key, and the secret it comes from.
     #[serde(default)]
@@ -45,11 +45,11 @@ pub struct Pipeline {
     /// The entry of `tokens` for which clients send a valid token, in place of a key.
     #[serde(default)]
     pub token: Option<Ref>,
-    /// States from which a job does not move on, as `status_url` names them, in whatever case.
+    /// Terminal job states, as `status_url` reports them. Case-insensitive.
     pub final_states: Vec<String>,
-    /// The one in which every job ends when nothing is wrong.
+    /// The final state of a successful job.
     pub done_state: String,
-    /// An accepted job is done this long after its acceptance, when nothing is wrong.
+    /// The time from acceptance to completion of a job, without faults.
     pub done_within: HumanDuration,
     #[serde(default)]
     pub promise: Option<Ref>,
@@ -71,52 +71,52 @@ pub struct Objectives {
     pub jobs: Option<Jobs>,
 }
 
-/// What clients ask of a Service, and what they may notice of disturbances. Without an entry, a Service with several replicas is
-/// held to the limits of each scenario.
+/// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
+/// several replicas is held to each scenario's limits.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Serving {
-    /// What reports call it. The name of the Service where nothing else is asked of it than its pods are probed for.
+    /// The name in reports. The Service's name if clients send only the request that its pods are probed with.
     #[serde(default)]
     pub name: Option<Located<String>>,
-    /// The Service, where `url` does not say which.
+    /// The Service, if `url` does not identify it.
     #[serde(default)]
     pub service: Option<Located<String>>,
-    /// What clients ask for, in place of what its pods are probed for, such as `http://shop.shop.svc/cart`; with the schemes of
-    /// [`SCHEMES`].
+    /// The URL that clients request instead of the pods' probe, such as `http://shop.shop.svc/cart`. Its scheme is one
+    /// of [`SCHEMES`].
     #[serde(default)]
     pub url: Option<Located<String>>,
-    /// The HTTP status of a good answer. Without it those below 500 are, and of what pods are probed for all: programs tell probes of
-    /// trouble while they still serve.
+    /// The HTTP status of a successful response. By default any status below 500 counts, and for the pods' probe any
+    /// status at all: programs fail their probes while they still serve.
     #[serde(default)]
     pub expect: Option<u16>,
-    /// The entry of `tokens` whose token clients send along. For URLs that are answered over HTTP.
+    /// The entry of `tokens` whose token clients send. For HTTP URLs only.
     #[serde(default)]
     pub token: Option<Ref>,
-    /// How many requests clients send, new connections and kept ones together. Without it twenty, or as many as show whether more fail
-    /// than `errors_at_most`.
+    /// The request rate, over new and reused connections together. Defaults to 20, or to the rate needed to detect more
+    /// failures than `errors_at_most`.
     #[serde(default)]
     pub requests_per_second: Option<u32>,
     /// Longest time without an answer.
     #[serde(default)]
     pub unavailable_at_most: Option<HumanDuration>,
-    /// Share of requests that may fail, whatever happens. Those without an answer count as failed.
+    /// Share of requests that may fail in any scenario. Unanswered requests count as failed.
     #[serde(default)]
     pub errors_at_most: Option<Percent>,
-    /// 99 of 100 requests take no longer, whatever happens. Less than [`CLIENTS_WAIT`].
+    /// Limit on the 99th percentile of latency in any scenario. Less than [`CLIENTS_WAIT`].
     #[serde(default)]
     pub p99: Option<HumanDuration>,
-    /// Limits of their own for what nobody plans: pods, nodes or the API server are lost.
+    /// Separate limits for unplanned disruptions: loss of pods, nodes or the API server.
     #[serde(default)]
     pub unplanned: RequestLimits,
-    /// Without it, this says what is [expected](crate::expectation::SERVES) of every deployment.
+    /// Without it, the entry counts for the default [expectation](crate::expectation::SERVES).
     #[serde(default)]
     pub promise: Option<Ref>,
     #[serde(default)]
     pub overlays: Only,
 }
 
-/// How many requests may fail, and how long the others may take. What is absent is not limited here.
+/// Limits on error rate and latency. An absent field sets no limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct RequestLimits {
@@ -126,13 +126,13 @@ pub struct RequestLimits {
 }
 
 impl Serving {
-    /// The limits that count while something planned happens (restarts, releases, drains), or else while something is lost.
+    /// The limits for planned disruptions (restarts, releases, drains) or for unplanned ones.
     pub fn limits(&self, is_planned: bool) -> RequestLimits {
         let own = if is_planned { RequestLimits::default() } else { self.unplanned };
         RequestLimits { errors_at_most: own.errors_at_most.or(self.errors_at_most), p99: own.p99.or(self.p99) }
     }
 
-    /// The Service that answers; `None` where the contract does not tell.
+    /// The Service behind the endpoint; `None` if the contract does not identify it.
     pub fn service(&self) -> Option<&str> {
         let named = self.service.as_ref().map(|service| service.value.as_str());
         match &self.url {
@@ -141,24 +141,24 @@ impl Serving {
         }
     }
 
-    /// Whether it is about what clients ask anyway, and nothing that is asked besides.
+    /// Whether the entry describes the Service's default endpoint rather than an additional one.
     pub fn is_of_service(&self) -> bool {
         self.name.as_ref().is_none_or(|name| Some(name.value.as_str()) == self.service())
     }
 
-    /// How many requests clients send a second; `None` leaves it to them.
+    /// Requests per second; `None` for the clients' default.
     pub fn rate(&self) -> Option<u32> {
         let share = self.errors_at_most.filter(|share| share.0 > 0.0);
         self.requests_per_second.or_else(|| share.map(Percent::shown_by))
     }
 
-    /// Where the contract has it.
+    /// The entry's location in the contract.
     pub fn place(&self) -> Option<&Located<String>> {
         self.name.as_ref().or(self.service.as_ref()).or(self.url.as_ref())
     }
 }
 
-/// The Service whose name inside a cluster is the host of a URL.
+/// The Service whose in-cluster DNS name is the host of a URL.
 fn service_of(url: &str) -> Option<&str> {
     let host = url.split_once("://")?.1.split(['/', ':']).next()?;
     let inside = host.strip_suffix(".cluster.local").unwrap_or(host);
@@ -166,13 +166,13 @@ fn service_of(url: &str) -> Option<&str> {
     (rest == "svc" || rest.ends_with(".svc")).then_some(service)
 }
 
-/// A share of a hundred, written as `0.1%`.
+/// A percentage, written as `0.1%`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Percent(pub f64);
 
 impl Percent {
-    /// The rate of requests by which one more failure than may be shows within a quarter of a minute, as far as clients can send so
-    /// many beside others.
+    /// The request rate at which one failure above this limit is detectable within 15 s, capped at what clients can
+    /// send alongside others.
     fn shown_by(self) -> u32 {
         const AT_MOST: f64 = 200.0;
         (2.0 * 100.0 / self.0 / 15.0).ceil().clamp(20.0, AT_MOST) as u32
@@ -188,27 +188,27 @@ impl<'de> Deserialize<'de> for Percent {
     }
 }
 
-/// How long clients of Services wait for an answer.
+/// The request timeout of Service clients.
 pub const CLIENTS_WAIT: HumanDuration = HumanDuration::from_secs(3);
 
-/// How clients can ask a Service: HTTP/1.1, HTTP/2, a WebSocket, server-sent events and the gRPC health protocol, each without TLS and
-/// [over TLS](OVER_TLS); a value written to a Redis and read, the same of the primary that a Sentinel names, a message published to a
-/// NATS server and received, and a TCP connection alone.
+/// The URL schemes that clients support: HTTP/1.1, HTTP/2, WebSocket, server-sent events and the gRPC health protocol,
+/// each plain and [over TLS](OVER_TLS); a write and read on Redis, directly or on the primary that a Sentinel names; a
+/// publish and receive on NATS; and a bare TCP connection.
 pub const SCHEMES: [&str; 14] =
     ["http", "https", "h2c", "h2", "ws", "wss", "sse", "sses", "grpc", "grpcs", "redis", "sentinel", "nats", "tcp"];
 
-/// Those that speak TLS.
+/// The schemes that use TLS.
 pub const OVER_TLS: [&str; 5] = ["https", "h2", "wss", "sses", "grpcs"];
 
-/// Whether clients speak TLS where a URL leads.
+/// Whether a URL's scheme uses TLS.
 pub fn is_over_tls(url: &str) -> bool {
     url.split_once("://").is_some_and(|(scheme, _)| OVER_TLS.contains(&scheme))
 }
 
-/// Those whose URLs have to name a port, and are not answered with an HTTP status.
+/// The schemes that require a port and return no HTTP status.
 pub const WITH_PORT: [&str; 6] = ["grpc", "grpcs", "redis", "sentinel", "nats", "tcp"];
 
-/// More would measure the clients.
+/// The maximum request rate. Higher rates would measure the clients, not the system.
 pub const REQUESTS_PER_SECOND_AT_MOST: u32 = 1000;
 
 /// How a store survives the loss of a primary.
@@ -219,18 +219,18 @@ pub struct Failover {
     pub budget: FailoverBudget,
     /// Share of plainly acknowledged writes that may be lost, in percent.
     pub plain_loss_percent: f64,
-    /// Writes acknowledged by a replica too that may be lost.
+    /// How many writes that a replica also acknowledged may be lost.
     pub replicated_loss: u64,
-    /// The lost member is back, in sync, this long after it was allowed to come back.
+    /// The time for the lost member to rejoin and sync, from when it may restart.
     pub rejoin_within: HumanDuration,
     pub promise: Ref,
-    /// These figures were proposed by a program and not yet confirmed by a person: their promise counts for nothing.
+    /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
 
-/// `node_timeout_factor` times the live node timeout, plus `plus`, at most `at_most`. Only a Redis Cluster has such a timeout: of others
-/// `at_most` alone counts.
+/// `node_timeout_factor` times the live node timeout, plus `plus`, at most `at_most`. Only a Redis Cluster has such a
+/// timeout: other stores use only `at_most`.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct FailoverBudget {
@@ -248,29 +248,30 @@ impl FailoverBudget {
     }
 }
 
-/// How a store whose members vote survives the loss of some of them.
+/// How a consensus-based store survives the loss of members.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Consensus {
     pub store: Ref,
     /// The time in which clients are served again after a member was lost.
     pub resume: ElectionBudget,
-    /// The same after a quorum came back: elections that begin before enough members are up come to nothing.
+    /// The time in which clients are served again after the quorum is restored: elections that begin before enough
+    /// members are up fail.
     pub restore: ElectionBudget,
-    /// Every replica is current again this long after the lost members were allowed to come back.
+    /// The time for every replica to catch up, from when the lost members may restart.
     pub whole_within: HumanDuration,
-    /// How long before a member was lost it may have confirmed acknowledgements of a consumer that are forgotten with it.
+    /// Consumer acknowledgements that a member confirmed within this time before its loss may be lost with it.
     pub forgotten_acks_within: HumanDuration,
-    /// Longest time in which others that rely on the store get nothing done while one member is lost.
+    /// The longest unavailability of the store's dependents while one member is down.
     #[serde(default)]
     pub unavailable_at_most: Vec<Unavailability>,
     pub promise: Ref,
-    /// These figures were proposed by a program and not yet confirmed by a person: their promise counts for nothing.
+    /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
 
-/// As long as `elections` elections at their slowest take, plus `plus`, at most `at_most`.
+/// `elections` times the longest election time, plus `plus`, at most `at_most`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ElectionBudget {
@@ -290,14 +291,14 @@ impl ElectionBudget {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Drain {
-    /// One node is empty after this long.
+    /// The time limit for draining one node.
     pub within: HumanDuration,
     /// Longest time in which no operation of a kind succeeds.
     pub unavailable_at_most: Vec<Unavailability>,
     /// Share of plainly acknowledged writes that may be lost, in percent.
     pub plain_loss_percent: f64,
     pub promise: Ref,
-    /// These figures were proposed by a program and not yet confirmed by a person: their promise counts for nothing.
+    /// The limits were generated and not yet confirmed by a person: their promise does not affect the verdict.
     #[serde(default, alias = "guessed")]
     pub unconfirmed: bool,
 }
@@ -309,19 +310,19 @@ pub struct Unavailability {
     /// A store or a pipeline.
     pub of: Ref,
     pub window: HumanDuration,
-    /// Of a pipeline: how many requests its pods may cut, by ending before they have answered. Their outcome is unknown. Other unknown
-    /// outcomes, of time-outs and errors of servers, `window` limits.
+    /// For a pipeline: how many requests its pods may cut off by terminating before they respond. Their outcome is
+    /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
     #[serde(default, rename = "cutAtMost")]
     pub cut_at_most: Option<u64>,
 }
 
-/// What happens to jobs under any single disturbance.
+/// The limits for jobs under any single disruption.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Jobs {
     pub lost: u64,
     pub duplicated: u64,
-    /// Every accepted job has ended this long after the disturbance is over.
+    /// The time after the disruption by which every accepted job must have ended.
     pub settled_within: HumanDuration,
     pub promise: Ref,
 }
@@ -372,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_count_in_every_situation_that_has_none_of_its_own() {
+    fn general_limits_apply_unless_overridden() {
         let limits = |errors: Option<f64>, p99: Option<u64>| RequestLimits {
             errors_at_most: errors.map(Percent),
             p99: p99.map(HumanDuration::from_secs),
@@ -398,7 +399,7 @@ mod tests {
     }
 
     #[test]
-    fn the_budget_of_elections_follows_their_slowest_up_to_its_bound() {
+    fn election_budget_scales_with_election_time_up_to_its_bound() {
         let budget =
             ElectionBudget { elections: 2, plus: HumanDuration::from_secs(2), at_most: HumanDuration::from_secs(30) };
         assert_eq!(budget.for_election(Duration::from_secs(9)), Duration::from_secs(20));

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Quorum {
     pub workload: Ref,
-    /// Ready pods that no voluntary disruption may go below.
+    /// The minimum number of ready pods during voluntary disruptions.
     pub min_ready: Located<u32>,
     pub because: String,
     pub promise: Ref,
@@ -54,7 +54,7 @@ pub struct Quota {
     pub overlays: Only,
 }
 
-/// What a LimitRange gives to containers that ask for nothing.
+/// The defaults that a LimitRange sets for containers without requests or limits.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
@@ -66,14 +66,14 @@ pub struct Limits {
     pub overlays: Only,
 }
 
-/// The nodes that everything has to fit on. Amounts are in the notation of Kubernetes.
+/// The nodes that everything has to fit on. Sizes are Kubernetes quantities.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Nodes {
     pub count: Located<u32>,
     pub cpu: Located<String>,
     pub memory: Located<String>,
-    /// The disk of each, for volumes.
+    /// Each node's disk size, for volumes.
     pub storage: Located<String>,
     pub promise: Ref,
     #[serde(default)]
@@ -124,7 +124,7 @@ pub struct Route {
     pub path: String,
     pub workload: Ref,
     pub port: Located<u16>,
-    /// Clients keep WebSockets open there, for longer than a minute without a word.
+    /// Clients keep WebSockets open on this route, idle for more than a minute.
     #[serde(default)]
     pub websocket: bool,
 }
@@ -133,7 +133,7 @@ pub struct Route {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Monitoring {
-    /// The workload, or the peer of `network`, that Prometheus is. Otherwise it is anybody in the namespace `monitoring`.
+    /// The workload or `network` peer that is Prometheus. Defaults to any pod in the namespace `monitoring`.
     #[serde(default)]
     pub from: Option<Ref>,
     pub targets: Vec<Target>,
@@ -148,11 +148,11 @@ pub struct Monitoring {
     pub overlays: Only,
 }
 
-/// A port of a workload that answers with metrics.
+/// A port of a workload that serves metrics.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
-    /// That of its ServiceMonitor, where it has one.
+    /// The name of its ServiceMonitor, if it has one.
     pub name: String,
     #[serde(default)]
     pub found_by: Discovery,
@@ -173,7 +173,7 @@ pub enum Discovery {
     Monitor,
     /// By `prometheus.io/scrape`, `prometheus.io/port`, `prometheus.io/path` and `prometheus.io/scheme` of the pods.
     Annotations,
-    /// Nothing in the manifests leads there: the pods are asked at the promised port and path.
+    /// No discovery in the manifests: the pods are scraped directly at the promised port and path.
     Workload,
 }
 
@@ -189,7 +189,7 @@ pub struct Alert {
     /// Series under which it has to fire. They follow from the expression where it compares one metric with a number.
     #[serde(default)]
     pub fires_when: Vec<Series>,
-    /// The same series while all is well; those that are not listed are absent then.
+    /// The same series in the healthy state; those that are not listed are absent then.
     #[serde(default)]
     pub silent_when: Vec<Series>,
 }

@@ -16,7 +16,7 @@ pub struct Prerequisites {
     /// Files of CustomResourceDefinitions, relative to the contract.
     #[serde(default)]
     pub crds: Vec<CrdFile>,
-    /// Certificate authorities, made anew for every run.
+    /// Certificate authorities, generated for every run.
     #[serde(default)]
     pub authorities: Vec<Authority>,
     #[serde(default)]
@@ -32,7 +32,7 @@ pub struct Prerequisites {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct CrdFile {
     pub path: Located<String>,
-    /// Who brings these definitions in a real cluster.
+    /// The program that installs these definitions in a real cluster.
     pub from: String,
 }
 
@@ -114,7 +114,7 @@ pub struct Secret {
 pub enum SecretValue {
     /// This many random bytes in hexadecimal, as `openssl rand -hex N` gives them.
     RandomHex(u16),
-    /// A value that is no secret.
+    /// A fixed, non-secret value.
     Literal(String),
 }
 

@@ -1,4 +1,4 @@
-//! Procedures of the document: their commands as they are printed, and what they bring about.
+//! Documented procedures: their commands as printed, and their expected effects.
 
 use super::model::{Only, Ref};
 use super::store::five_minutes;
@@ -7,7 +7,7 @@ use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// Commands that people are told to run, one after the other.
+/// Commands that the document instructs operators to run, in order.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Procedure {
@@ -15,11 +15,11 @@ pub struct Procedure {
     pub says: Located<String>,
     /// As printed, in this order. Each begins with `kubectl` and needs no shell.
     pub commands: Vec<Located<String>>,
-    /// Parts of the commands that stand for something of the reader's, such as `<node>`, and what a run puts there.
+    /// Placeholders in the commands, such as `<node>`, and the values that a run substitutes.
     #[serde(default)]
     pub values: BTreeMap<String, RunValue>,
     pub expect: Effect,
-    /// How long each command may take, and after the last one its effect.
+    /// The time limit for each command, and for the effect after the last one.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
     pub promise: Ref,
@@ -27,7 +27,7 @@ pub struct Procedure {
     pub overlays: Only,
 }
 
-/// What a run has in place of something that the document leaves open.
+/// A value that a run substitutes for a placeholder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunValue {
@@ -37,24 +37,25 @@ pub enum RunValue {
     NewTag,
 }
 
-/// What is so after the last command.
+/// The expected state after the last command.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
-    /// Other pods have taken the place of all pods of these Deployments.
+    /// All pods of these Deployments were replaced.
     RolledOut(Vec<Ref>),
-    /// The same, and they have the template from before the release.
+    /// All pods of these Deployments were replaced by pods with the template from before the release.
     RolledBack(Vec<Ref>),
-    /// The Job was made anew and has succeeded.
+    /// The Job was recreated and has succeeded.
     JobSucceeded(Ref),
-    /// The pods of the node have left it, and it takes pods again.
+    /// The node was drained and is schedulable again.
     Drained,
-    /// This workload uses its new configuration, as only its own program could tell: the commands alone are judged.
+    /// The workload uses its new configuration. Only its real program could confirm that, so only the commands are
+    /// judged.
     Reloaded(Ref),
 }
 
 impl Effect {
-    /// The workloads that it is about.
+    /// The workloads that the effect refers to.
     pub fn workloads(&self) -> &[Ref] {
         match self {
             Self::RolledOut(workloads) | Self::RolledBack(workloads) => workloads,
@@ -65,16 +66,16 @@ impl Effect {
 }
 
 impl Procedure {
-    /// The words of a command behind `kubectl`, with what `value` gives for parts that the document leaves open.
+    /// The arguments of a command after `kubectl`, with placeholders replaced by `value`.
     ///
     /// # Errors
-    /// Why it cannot be run without a shell.
+    /// The reason why the command cannot be run.
     pub fn arguments(&self, command: &str, value: impl Fn(RunValue) -> String) -> Result<Vec<String>, &'static str> {
         let filled = self.values.iter().fold(command.to_owned(), |text, (part, of)| text.replace(part, &value(*of)));
         arguments(&filled)
     }
 
-    /// Whether some part of its commands stands for that.
+    /// Whether a placeholder uses this value.
     pub fn needs(&self, wanted: RunValue) -> bool {
         self.values.values().any(|value| *value == wanted)
     }
@@ -94,7 +95,7 @@ pub fn applied_folder(arguments: &[String]) -> Option<&str> {
 }
 
 fn arguments(command: &str) -> Result<Vec<String>, &'static str> {
-    let words = shlex::split(&command.replace("\\\n", " ")).ok_or("a quote in it has no end")?;
+    let words = shlex::split(&command.replace("\\\n", " ")).ok_or("it has an unterminated quote")?;
     let Some((_, arguments)) = words.split_first().filter(|(program, _)| *program == "kubectl") else {
         return Err("it does not begin with `kubectl`, which is the only program that is run");
     };
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_a_shell_could_do_is_refused() {
+    fn commands_that_need_a_shell_are_refused() {
         for command in [
             "kubectl get secret a -o yaml | kubectl apply -f -",
             "kubectl get all -o yaml > backup.yaml",
@@ -167,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn effects_are_written_as_words_with_what_they_are_about() {
+    fn effects_parse_from_yaml() {
         let effect = |text: &str| yaml::parse::<Effect>("system.yaml", text).unwrap();
         assert_eq!(effect("drained"), Effect::Drained);
         assert!(matches!(effect("{rolled-back: [web, api]}"), Effect::RolledBack(names) if names.len() == 2));

@@ -1,4 +1,4 @@
-//! What a metric does in an example: under such series an alert has to fire, or to stay silent.
+//! Example time series under which an alert must fire or stay silent.
 
 use serde::Deserialize;
 
@@ -19,10 +19,10 @@ pub struct Series {
     pub course: Course,
 }
 
-/// How the values of a series go on.
+/// How the values of a series change over time.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Course {
-    /// `_`: there are none.
+    /// `_`: the series has no samples.
     Absent,
     /// `5` stays the same; `0+10` rises by 10 each minute.
     Values { first: f64, each_minute: f64 },
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_series_with_values_is_refused() {
+    fn malformed_series_is_refused() {
         for text in ["", "up", "0", "up{job=\"a b\"}", "up{job=\"a\" 0", "up nan", "up 0+10x60", "up 0+"] {
             assert!(Series::try_from(text.to_owned()).is_err(), "{text:?}");
         }

@@ -22,19 +22,19 @@ pub struct Store {
     /// Secret with `tls.crt`, `tls.key` and `ca.crt` of a client.
     #[serde(default)]
     pub client_tls: Option<Ref>,
-    /// Where the password is.
+    /// The Secret key that holds the password.
     #[serde(default)]
     pub password: Option<SecretKey>,
-    /// A command in a member's container that asks the store something; the words of the question come after it. Members of a
-    /// PostgreSQL are asked with `psql` as the user `postgres` where nothing else is said.
+    /// The command that queries the store from a member's container; the query's arguments are appended. For PostgreSQL
+    /// it defaults to `psql` as the user `postgres`.
     #[serde(default)]
     pub cli: Vec<String>,
-    /// The Job that makes a cluster of the members.
+    /// The Job that joins the members into a cluster.
     #[serde(default)]
     pub init_job: Option<Ref>,
     #[serde(default)]
     pub promise: Option<Ref>,
-    /// Where another promise says that what was acknowledged stays.
+    /// The promise of durability, if it is not `promise`.
     #[serde(default)]
     pub durability_promise: Option<Ref>,
     #[serde(default)]
@@ -42,7 +42,7 @@ pub struct Store {
 }
 
 impl Store {
-    /// The promise that what was acknowledged stays: its copies, and when it is written to disk.
+    /// The promise that acknowledged data is durable: replication, and when it is synced to disk.
     pub fn durability(&self) -> Option<&Ref> {
         self.durability_promise.as_ref().or(self.promise.as_ref())
     }
@@ -55,7 +55,7 @@ pub enum StoreKind {
     RedisCluster {
         primaries: u32,
         replicas_per_primary: u32,
-        /// What the configuration says; the budget of a failover is computed from the live value.
+        /// The configured value; the failover budget is computed from the live value.
         node_timeout_ms: u64,
         append_only: bool,
     },
@@ -70,21 +70,21 @@ pub enum StoreKind {
     },
     NatsJetstream {
         servers: u32,
-        /// Copies of every stream.
+        /// Replicas of every stream.
         stream_replicas: u32,
         streams: Vec<String>,
         sync_interval: String,
     },
-    /// etcd, of which each endpoint is a member: it is asked which it follows. Clients connect without TLS, and without a user.
+    /// etcd. Each endpoint is a member, which is queried for its leader. Clients use neither TLS nor authentication.
     Etcd,
 }
 
 impl StoreKind {
-    /// How long something may be acknowledged before its servers write it to disk, by the settings that the contract has of them. Zero
-    /// where they acknowledge nothing before; `None` where nobody says that they write it at all.
+    /// The longest time between acknowledging a write and syncing it to disk, by the contract's settings. Zero if
+    /// writes are synced before they are acknowledged; `None` if no sync is promised.
     pub fn synced_within(&self) -> Option<Duration> {
         match self {
-            // `appendfsync everysec`, unless somebody says otherwise.
+            // `appendfsync everysec` is the default.
             Self::RedisCluster { append_only, .. } | Self::Redis { append_only } => {
                 append_only.then_some(Duration::from_secs(1))
             }
@@ -101,16 +101,16 @@ impl StoreKind {
 pub struct SecretKey {
     pub secret: Ref,
     pub key: Located<String>,
-    /// The manifests have this Secret themselves, so that it is no prerequisite.
+    /// The manifests contain this Secret, so it is not a prerequisite.
     #[serde(default)]
     pub in_manifests: bool,
 }
 
-/// Connections that pods keep to a database, all of which it must have room for.
+/// Connection pools that pods keep to a database, which must accept all their connections.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Connections {
-    /// A PostgreSQL.
+    /// A PostgreSQL store.
     pub store: Ref,
     pub pools: Vec<Pool>,
     pub promise: Ref,
@@ -132,11 +132,11 @@ pub struct Pool {
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PoolSize {
     Fixed(u32),
-    /// What the containers' variable of this name says.
+    /// The value of the containers' environment variable of this name.
     Variable(String),
 }
 
-/// A backup that runs by itself, and the way back.
+/// A scheduled backup and its restore procedure.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Backup {
@@ -147,16 +147,16 @@ pub struct Backup {
     /// In the notation of cron.
     pub schedule: String,
     pub claim: String,
-    /// Paths of what one run of it leaves, below the claim: `{time}` stands for the time in UTC as `YYYYMMDDTHHMMSSZ`,
-    /// `{stream}` for each of the store's streams in turn.
+    /// Paths of the files that one backup run writes, relative to the claim: `{time}` stands for the time in UTC as
+    /// `YYYYMMDDTHHMMSSZ`, `{stream}` for each of the store's streams in turn.
     pub files: String,
     #[serde(default)]
     pub keep_successful: Option<u32>,
     #[serde(default)]
     pub keep_failed: Option<u32>,
-    /// The way back, in order.
+    /// The restore steps, in order.
     pub restore: Vec<RestoreStep>,
-    /// How long the backup, and each step of the way back, may take.
+    /// The time limit for the backup and for each restore step.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
     #[serde(default)]
@@ -169,11 +169,11 @@ pub(super) fn five_minutes() -> HumanDuration {
     HumanDuration::from_secs(300)
 }
 
-/// What stands for a moment to recover to.
+/// The placeholder for the target time of a point-in-time recovery.
 const MOMENT: &str = "{until}";
 
 impl Backup {
-    /// Whether the way back leads to a moment after the backup, which promises that the store archives its log.
+    /// Whether the restore is a point-in-time recovery, which requires the store to archive its write-ahead log.
     pub fn is_to_moment(&self) -> bool {
         self.restore.iter().any(|step| match step {
             RestoreStep::Exec { command, .. } => command.iter().any(|word| word.contains(MOMENT)),
@@ -182,7 +182,7 @@ impl Backup {
         })
     }
 
-    /// The same with the way back to that moment, such as `2026-02-13 12:00:00.123456+00`.
+    /// A copy whose restore recovers to this time, such as `2026-02-13 12:00:00.123456+00`.
     #[must_use]
     pub fn to_moment(&self, moment: &str) -> Self {
         let mut backup = self.clone();
@@ -217,11 +217,11 @@ pub enum RestoreStep {
     AwaitReady {
         workload: String,
     },
-    /// Lets a Job that has run before run once more: deletes it and creates it anew.
+    /// Reruns a Job by deleting and recreating it.
     RerunJob {
         job: String,
     },
-    /// Runs a Job made from the template of a CronJob, which may be suspended, with further variables.
+    /// Runs a Job from the template of a CronJob, which may be suspended, with extra environment variables.
     RunJob {
         from: String,
         #[serde(default)]
@@ -235,7 +235,7 @@ pub enum RestoreStep {
     },
     /// Applies a kustomization folder or a manifest. Only migrations do that.
     ApplyOverlay {
-        /// Relative to the contract. That of an overlay stands for what the run deploys of it.
+        /// Relative to the contract. An overlay's path stands for the manifests that the run deploys for it.
         path: String,
     },
 }

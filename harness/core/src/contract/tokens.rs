@@ -1,31 +1,31 @@
-//! Requests that nobody may send without a valid token (a JWT), and what makes one valid.
+//! Requests that require a valid token (a JWT), and the criteria for validity.
 
 use super::model::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 
-/// The header that carries tokens where nothing else is said.
+/// The default header for tokens.
 pub const AUTHORIZATION: &str = "Authorization";
 
 /// A port of a workload that answers certain requests only with a valid token.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct TokenCheck {
-    /// By this, `endpoints` say that their clients send such a token.
+    /// The name by which `endpoints` refer to this token.
     pub name: Located<String>,
     pub workload: Ref,
     pub port: u16,
-    /// What is not answered without a token, such as `/api/orders`.
+    /// Paths that require a token, such as `/api/orders`.
     pub paths: Vec<Located<String>>,
-    /// Where the token stands: after `Bearer` in `Authorization`, alone in any other header.
+    /// The header that carries the token: with the prefix `Bearer` in `Authorization`, bare in any other header.
     #[serde(default = "authorization")]
     pub header: String,
     /// The claim `iss`.
     pub issuer: String,
-    /// The claim `aud`. Without it, tokens for others are as good.
+    /// The claim `aud`. Without it, tokens for any audience are valid.
     #[serde(default)]
     pub audience: Option<String>,
-    /// Where whoever checks tokens gets the issuer's keys (JWKS), as its configuration has it.
+    /// The location of the issuer's keys (JWKS), as configured in the program that verifies tokens.
     pub keys: Located<String>,
     pub promise: Ref,
     #[serde(default)]

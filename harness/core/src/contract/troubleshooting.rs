@@ -1,4 +1,4 @@
-//! What the document says of symptoms and their causes: each is produced from its cause, and gone once that is corrected.
+//! Documented symptoms and their causes. Each symptom must appear with its cause and disappear once that is corrected.
 
 use super::model::{Only, Ref};
 use crate::yaml::Located;
@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 pub struct Symptom {
     /// In the document's words.
     pub symptom: Located<String>,
-    /// Only a node that is not ready has none: a node is stopped then.
+    /// Absent only for `node-not-ready`, which stops a node.
     #[serde(default)]
     pub cause: Option<Cause>,
     pub seen: Sign,
@@ -39,8 +39,8 @@ pub struct Cause {
     /// Objects that are part of the mistake: they are created before it, and deleted once it is corrected.
     #[serde(default)]
     pub creates: Vec<Value>,
-    /// A workload that has to start to notice the mistake: pods of a Deployment or DaemonSet are replaced, and a Job runs anew. So it does
-    /// once the mistake is corrected.
+    /// A workload that must restart to pick up the mistake: pods of a Deployment or DaemonSet are replaced, and a Job
+    /// is rerun. It restarts again once the mistake is corrected.
     #[serde(default)]
     pub restarts: Option<Ref>,
 }
@@ -95,13 +95,13 @@ impl CauseKind {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sign {
-    /// One of its pods has this status, as `kubectl get pods` prints it. `Pending` is a pod that no node takes.
+    /// One of its pods has this status, as `kubectl get pods` prints it. `Pending` means unschedulable.
     Status(String),
-    /// One of its pods runs and has failed its readiness probe as often as that allows.
+    /// One of its pods is running and has reached the failure threshold of its readiness probe.
     NotReady,
-    /// A container of its pods was started again since the mistake was made.
+    /// A container of its pods has restarted since the mistake was applied.
     Restarted,
-    /// One of its pods waits for a claim that has no volume.
+    /// One of its pods waits for an unbound claim.
     ClaimPending,
     /// The Job has a pod and has not ended half a minute after its start.
     Unfinished,
@@ -109,13 +109,13 @@ pub enum Sign {
     NoEndpoints,
     /// No ServiceMonitor that was deployed leads to a pod through the Service.
     NotScraped,
-    /// The autoscaler says of itself that it cannot tell how many pods are needed.
+    /// The autoscaler reports that it cannot compute the replica count.
     NotScaled,
     /// A container of a workload has just written a line with this text.
     Log(LogLine),
-    /// From where the controller of Ingresses stands, nobody answers behind one of the routes of this Ingress.
+    /// A backend of this Ingress does not respond to requests from the ingress controller's position in the network.
     RouteSilent(Ref),
-    /// A job that is handed to this pipeline is accepted and not done in time.
+    /// A job submitted to this pipeline is accepted but not done in time.
     JobsWait(Ref),
     /// A node is not ready.
     NodeNotReady,
@@ -125,7 +125,7 @@ pub enum Sign {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct LogLine {
-    /// Who writes it.
+    /// The workload that logs the line.
     pub workload: Ref,
     /// A part of the line.
     pub has: String,
@@ -138,14 +138,14 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn the_patch_has_what_is_wrong_and_nothing_else() {
+    fn patch_contains_only_the_given_fields() {
         let cause = "{kind: Service, name: web, namespace: shop, metadata: {labels: {app: null}}}";
         let cause: Cause = yaml::parse("system.yaml", cause).unwrap();
         assert_eq!(cause.patch(), json!({"metadata": {"labels": {"app": null}}}));
     }
 
     #[test]
-    fn signs_are_written_as_words_with_what_they_are_about() {
+    fn signs_parse_from_yaml() {
         let sign = |text: &str| yaml::parse::<Sign>("system.yaml", text).unwrap();
         assert_eq!(sign("not-scaled"), Sign::NotScaled);
         assert!(matches!(sign("{route-silent: shop}"), Sign::RouteSilent(ingress) if ingress.value == "shop"));

@@ -1,10 +1,10 @@
-//! What volumes of the system are promised to do, whoever provides them.
+//! Promises about the system's volumes, independent of their provisioner.
 
 use super::model::{Labels, Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 
-/// Claims, and what is promised of the volumes that they get. At least one of `shared`, `retained` and `closed` is there.
+/// Claims, and the promises about their volumes. At least one of `shared`, `retained` and `closed` is set.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct VolumePromise {
@@ -25,13 +25,13 @@ pub struct VolumePromise {
     pub overlays: Only,
 }
 
-/// Whom a policy keeps from a volume.
+/// The pods that a policy prevents from mounting a volume.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ClosedVolume {
     /// Labels of a pod that must not mount it.
     pub to: Labels,
-    /// Labels of a pod that may: without it, a refusal would say nothing.
+    /// Labels of a pod that may mount it. This is the control: without it, a refusal would prove nothing.
     pub but_not_to: Labels,
     pub by: Policy,
 }

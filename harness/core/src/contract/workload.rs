@@ -22,7 +22,7 @@ pub struct Workload {
     /// Overlays that override `replicas`.
     #[serde(default)]
     pub replicas_in: BTreeMap<String, u32>,
-    /// Where another promise gives the replicas of those overlays.
+    /// The promise for the replica counts in `replicas_in`, if it is not `promise`.
     #[serde(default)]
     pub replicas_promise: Option<Ref>,
     #[serde(default)]
@@ -31,7 +31,7 @@ pub struct Workload {
     pub probe: Option<Probe>,
     #[serde(default)]
     pub resources: Option<Resources>,
-    /// Entry of `security` that its pods keep to.
+    /// The entry of `security` that its pods must meet.
     #[serde(default)]
     pub security: Option<Ref>,
     /// The Service in front of it.
@@ -42,7 +42,7 @@ pub struct Workload {
     /// Pods prefer different nodes.
     #[serde(default)]
     pub spread: bool,
-    /// Overlays in which `spread` counts, where not in all.
+    /// Overlays in which `spread` applies; empty means all.
     #[serde(default)]
     pub spread_in: Only,
     #[serde(default)]
@@ -76,7 +76,7 @@ impl WorkloadKind {
         }
     }
 
-    /// Whether its pods are meant to stay.
+    /// Whether its pods are long-running.
     pub fn is_serving(self) -> bool {
         matches!(self, Self::Deployment | Self::StatefulSet | Self::DaemonSet)
     }
@@ -107,7 +107,7 @@ impl Probe {
     }
 }
 
-/// Quantities in the notation of Kubernetes, compared as quantities, not as text.
+/// Kubernetes resource quantities, compared by value, not as text.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Resources {
@@ -117,7 +117,7 @@ pub struct Resources {
     pub memory_limit: String,
 }
 
-/// A security context that pods of the named workloads keep to.
+/// A security context that pods of the named workloads must meet.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Security {
@@ -142,7 +142,7 @@ pub struct Security {
     /// Whether the token of the service account is mounted.
     #[serde(default)]
     pub api_token: bool,
-    /// Workloads of the manifests that the contract does not list keep to it, too.
+    /// Also applies to workloads in the manifests that the contract does not list.
     #[serde(default)]
     pub unlisted: bool,
     #[serde(default)]
@@ -163,16 +163,16 @@ pub struct Image {
     /// Clusters that pull images have the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
-    /// What a listener does beside answering, each part once.
+    /// The roles that a listener has besides answering requests, each at most once.
     #[serde(default, deserialize_with = "parts")]
     pub jobs: Vec<JobPart>,
 }
 
-/// Programs that are their images' own, and that deployments run without where a machine lacks them.
+/// Real programs of images. They are optional: deployments also run on machines that lack them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OwnProgram {
-    /// That of the image `envoyproxy/envoy`.
+    /// The program of the image `envoyproxy/envoy`.
     Envoy,
 }
 
@@ -195,20 +195,21 @@ impl NearestProgram {
     }
 }
 
-/// The part that a listener takes in the work of its system. The work is kept in the system's PostgreSQL, whose URL the container
-/// has in the variable of this name. Where it has the parts in several, this is a URL with `{NAME}` for each.
+/// A listener's role in processing jobs. Jobs are stored in the system's PostgreSQL, whose URL is in the container's
+/// environment variable of this name. If the URL is split over several variables, this is a URL template with `{NAME}`
+/// for each.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum JobPart {
-    /// It accepts jobs of clients.
+    /// Accepts jobs from clients.
     Accept(String),
-    /// It does them.
+    /// Executes jobs.
     Do(String),
-    /// It migrates the database, where its work is to end: in jobs and init containers.
+    /// Migrates the database, in containers that run to completion: Jobs and init containers.
     Migrate(String),
 }
 
 impl JobPart {
-    /// Whether this is for containers whose work is to end; the others are for those that stay.
+    /// Whether this role is for containers that run to completion; the others are for long-running ones.
     pub fn ends(&self) -> bool {
         matches!(self, Self::Migrate(_))
     }
@@ -242,20 +243,20 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::
 pub enum ImageSource {
     /// A stand-in of the agent binary.
     Standin(String),
-    /// A stand-in of which nothing is asked but to answer on these ports.
+    /// A stand-in that only answers on these ports.
     Listener(Vec<u16>),
     /// A real image to pull in its place, on providers that pull.
     Image(String),
-    /// The image's own program, which the machine has. No contract says so: it follows from [`Image::program`].
+    /// The image's own program, installed on the machine. Not written in contracts: derived from [`Image::program`].
     #[serde(skip)]
     Program,
-    /// Another program of the machine. No contract says so: it follows from [`Image::nearest`].
+    /// Another program installed on the machine. Not written in contracts: derived from [`Image::nearest`].
     #[serde(skip)]
     Nearest(NearestProgram),
 }
 
 impl Image {
-    /// What runs in its place, where that is not what the system's people run.
+    /// Describes what runs in place of the image; `None` if the real program runs.
     pub fn stand_in(&self) -> Option<String> {
         match &self.runs {
             ImageSource::Standin(service) => Some(format!("a stand-in for {service}")),

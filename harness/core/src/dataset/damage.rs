@@ -1,4 +1,4 @@
-//! What may have happened to the file of a backup.
+//! Kinds of damage to a backup file.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,9 +12,9 @@ pub enum Damage {
     /// Its second half is missing.
     #[default]
     Half,
-    /// Nothing is in it.
+    /// The file is empty.
     Empty,
-    /// Its last byte is another one.
+    /// Its last byte is changed.
     LastByte,
 }
 
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_is_read_as_it_is_written() {
+    fn damage_parses_from_its_display_form() {
         for damage in Damage::ALL {
             assert_eq!(damage.to_string().parse::<Damage>(), Ok(damage));
             assert_eq!(serde_json::to_value(damage).unwrap(), damage.to_string());

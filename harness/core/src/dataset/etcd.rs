@@ -4,10 +4,10 @@ use super::{Change, Difference, Property};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What names of known keys begin with. Nobody else writes them.
+/// The key prefix of the test dataset. Only Gauntlet writes these keys.
 pub const OWN: &str = "gauntlet-kept/";
 
-/// Known keys by name.
+/// The test dataset's keys, by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EtcdDump {
     pub keys: BTreeMap<String, EtcdKey>,
@@ -15,18 +15,19 @@ pub struct EtcdDump {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EtcdKey {
-    /// Of its value.
+    /// Digest of the value.
     pub digest: String,
-    /// In which it was made.
+    /// The revision at which the key was created.
     pub created: u64,
-    /// In which it was last written.
+    /// The revision at which the key was last modified.
     pub modified: u64,
-    /// How often it was written since it was made.
+    /// The number of writes since the key was created.
     pub version: u64,
 }
 
 impl EtcdDump {
-    /// What of `self` is not in `now` as it was, and what is there besides. A snapshot keeps revisions: watches go on from them.
+    /// The keys that are missing, changed or new in `now`. A snapshot must preserve revisions, because watches resume
+    /// from them.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (name, before) in &self.keys {
@@ -41,7 +42,7 @@ impl EtcdDump {
         differences
     }
 
-    /// How much that is, in words.
+    /// The size of the dump, as text.
     pub fn summary(&self) -> String {
         let revision = self.keys.values().map(|key| key.modified).max().unwrap_or_default();
         format!("{} keys, the last of revision {revision}", self.keys.len())
@@ -65,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_revisions_and_keys_besides_count() {
+    fn changed_values_revisions_and_new_keys_are_differences() {
         let key = |digest: &str, created, modified, version| {
             let key = EtcdKey { digest: digest.into(), created, modified, version };
             EtcdDump { keys: [("a".to_owned(), key)].into() }

@@ -1,10 +1,11 @@
-//! Known data before and after it was lost and restored: what a store holds, by digests, and how two such dumps differ.
+//! Test datasets: dumps of a store's contents as digests, and the differences between dumps from before a loss and
+//! after the restore.
 //!
 //! - [`redis`]: keys with type, value and expiry
 //! - [`nats`]: messages and consumers of streams
 //! - [`postgres`]: tables and sequences of a database
 //! - [`etcd`]: keys with their revisions
-//! - [`damage`]: what may have happened to the file of a backup
+//! - [`damage`]: kinds of damage to a backup file
 
 pub mod damage;
 pub mod etcd;
@@ -21,15 +22,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a store held before, and what it holds now. Not tagged within: keys of maps that are numbers are only read where
-/// nothing around them is held back to look for a tag.
+/// A store's earlier and current contents. Externally tagged, because serde cannot read numeric map keys inside an
+/// internally tagged enum.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compared {
     Redis {
         before: RedisDump,
         now: RedisDump,
-        /// What the names of keys begin with that nobody else writes.
+        /// The prefix of keys that only Gauntlet writes.
         own: String,
     },
     Nats {
@@ -63,7 +64,7 @@ impl Compared {
         let (mut missing, mut changed, mut added) = (0, 0, 0);
         let (mut counted, mut places) = (BTreeSet::new(), BTreeMap::new());
         for difference in &differences {
-            // Of a stream several properties may differ, and it is one stream.
+            // Count a stream once, even if several of its properties differ.
             if !counted.insert((&difference.place, &difference.what)) {
                 continue;
             }
@@ -79,7 +80,7 @@ impl Compared {
     }
 }
 
-/// One thing that is not as it was.
+/// One item that differs between two dumps.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Difference {
     /// A key, a table, or `message 12`.
@@ -95,7 +96,7 @@ impl Difference {
     }
 }
 
-/// How something is not as it was.
+/// How an item differs.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Change {
@@ -173,7 +174,7 @@ mod tests {
         let postgres = |items| {
             let relation = |digest| Relation {
                 schema: "s".into(),
-                ours: true,
+                in_dataset: true,
                 definition: "d".into(),
                 contents: Contents::Rows { count: 1, digest },
             };
@@ -187,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_or_changed_is_a_part_of_what_was_there_and_what_is_new_is_counted_besides() {
+    fn total_includes_missing_and_changed_but_not_new_items() {
         let before: Items = &[("cycle-2/a", "1"), ("cycle-2/b", "1"), ("often", "2")];
         for (now, expected) in [
             (before, (0, 0, 0)),
@@ -205,8 +206,8 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_stream_takes_its_messages_along_and_is_one_however_many_of_its_properties_differ() {
-        let message = || Message { subject: "s.a".into(), digest: "d".into(), ours: true };
+    fn lost_stream_includes_its_messages_and_changed_stream_counts_once() {
+        let message = || Message { subject: "s.a".into(), digest: "d".into(), in_dataset: true };
         let stream = Stream {
             replicas: 3,
             subjects: vec!["s.>".into()],

@@ -24,13 +24,14 @@ pub struct Stream {
 pub struct Message {
     pub subject: String,
     pub digest: String,
-    /// Written to be kept, and by nobody else.
-    pub ours: bool,
+    /// Whether the message belongs to the test dataset, which only Gauntlet writes.
+    #[serde(alias = "ours")]
+    pub in_dataset: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Consumer {
-    /// Of its configuration, without what a server adds of its own.
+    /// The consumer's configuration, without fields that the server adds.
     pub config: String,
     pub acknowledged: u64,
     pub delivered: u64,
@@ -38,7 +39,8 @@ pub struct Consumer {
 }
 
 impl NatsDump {
-    /// What of `self` is not in `now` as it was. Later messages and other consumers are no difference.
+    /// The streams, messages and consumers that are missing or changed in `now`. Later messages and new consumers are
+    /// ignored.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let differences = self.streams.iter().flat_map(|(name, before)| match now.streams.get(name) {
             None => before.gone(name),
@@ -47,7 +49,7 @@ impl NatsDump {
         differences.collect()
     }
 
-    /// How much that is, in words.
+    /// The size of the dump, as text.
     pub fn summary(&self) -> String {
         let streams = self.streams.len();
         format!("{} messages and {} consumers in {streams} streams", self.messages(), self.consumers())
@@ -57,9 +59,9 @@ impl NatsDump {
         self.streams.values().map(|stream| stream.messages.len()).sum()
     }
 
-    /// Messages that were written to be kept.
-    pub fn ours(&self) -> usize {
-        self.streams.values().flat_map(|stream| stream.messages.values()).filter(|message| message.ours).count()
+    /// The number of messages in the test dataset.
+    pub fn dataset_len(&self) -> usize {
+        self.streams.values().flat_map(|stream| stream.messages.values()).filter(|message| message.in_dataset).count()
     }
 
     pub fn consumers(&self) -> usize {
@@ -68,7 +70,7 @@ impl NatsDump {
 }
 
 impl Stream {
-    /// With everything in it.
+    /// The differences for a missing stream, including its messages and consumers.
     fn gone(&self, name: &str) -> Vec<Difference> {
         let empty = Self { replicas: self.replicas, subjects: self.subjects.clone(), ..Self::default() };
         let mut differences = vec![Difference::new(name, format!("stream {name}"), Change::Gone)];
@@ -129,7 +131,7 @@ mod tests {
     use super::*;
 
     fn stream() -> Stream {
-        let message = |subject: &str| Message { subject: subject.into(), digest: "d".into(), ours: true };
+        let message = |subject: &str| Message { subject: subject.into(), digest: "d".into(), in_dataset: true };
         let consumer = Consumer { config: "c".into(), acknowledged: 1, delivered: 2, pending_acks: 1 };
         Stream {
             replicas: 3,
@@ -153,9 +155,9 @@ mod tests {
     }
 
     #[test]
-    fn what_is_the_same_or_came_later_is_no_difference() {
+    fn later_messages_and_new_consumers_are_ignored() {
         let mut after = stream();
-        after.messages.insert(3, Message { subject: "s.c".into(), digest: "d".into(), ours: true });
+        after.messages.insert(3, Message { subject: "s.c".into(), digest: "d".into(), in_dataset: true });
         after.consumers.insert("other".into(), Consumer::default());
         assert!(dump(stream()).against(&dump(after)).is_empty());
     }

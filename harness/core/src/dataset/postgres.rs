@@ -4,10 +4,10 @@ use super::{Change, Difference, Property};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The schema of known data, and the name of its one table outside of that schema. Nobody else has any of it.
+/// The schema of the test dataset, and the name of its one table outside of that schema. Only Gauntlet uses them.
 pub const OWN: &str = "gauntlet_kept";
 
-/// By name, with the schema in front, as SQL writes it.
+/// Relations by schema-qualified name, as written in SQL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PostgresDump {
     pub relations: BTreeMap<String, Relation>,
@@ -17,8 +17,9 @@ pub struct PostgresDump {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Relation {
     pub schema: String,
-    /// Written to be kept, and by nobody else.
-    pub ours: bool,
+    /// Whether the relation belongs to the test dataset, which only Gauntlet writes.
+    #[serde(alias = "ours")]
+    pub in_dataset: bool,
     /// Digest of its owner, columns, constraints and indexes.
     pub definition: String,
     pub contents: Contents,
@@ -27,25 +28,25 @@ pub struct Relation {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Contents {
-    /// The digest is of all rows, in an order of its own.
+    /// The digest covers all rows, in a canonical order.
     Rows { count: u64, digest: String },
-    /// The value that the sequence stands at, negated where it counts down, and whether that was given out.
+    /// The sequence's last value, negated for a descending sequence, and whether that value was handed out.
     Sequence { last: i64, is_used: bool },
 }
 
-/// A moment that a database may be brought back to.
+/// A target for point-in-time recovery.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryMoment {
     /// By the server's clock, as `recovery_target_time` takes it.
     pub time: String,
-    /// Why the write-ahead log up to there is not archived, where it is not.
+    /// Why the write-ahead log up to that time is not archived; `None` if it is.
     pub unarchived: Option<String>,
 }
 
 impl PostgresDump {
-    /// What of `self` is not in `now` as it was, and what is in `now` of our own that was not in `self`. Other new tables are no
-    /// difference, and neither is a sequence that went on: after a crash it leaves values out. Programs of the deployment write to
-    /// their tables meanwhile, so these only have to be there, with rows where they had any.
+    /// The relations that are missing or changed in `now`, and new relations of the test dataset. Other new tables are
+    /// ignored, and so is a sequence that advanced: it skips values after a crash. The deployment's programs keep
+    /// writing to their tables, so those only have to exist, and to have rows if they had any.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (name, before) in &self.relations {
@@ -55,24 +56,24 @@ impl PostgresDump {
             };
             differences.extend(change.map(|change| Difference::new(&before.schema, name, change)));
         }
-        let strangers = now.relations.iter().filter(|(name, it)| it.ours && !self.relations.contains_key(*name));
-        differences.extend(strangers.map(|(name, it)| Difference::new(&it.schema, name, Change::New)));
+        let added = now.relations.iter().filter(|(name, it)| it.in_dataset && !self.relations.contains_key(*name));
+        differences.extend(added.map(|(name, it)| Difference::new(&it.schema, name, Change::New)));
         differences
     }
 
-    /// What was the same at a later look: what changes by itself cannot be compared.
+    /// The relations that are unchanged in a later dump. Those that change by themselves cannot be compared.
     #[must_use]
     pub fn unchanged_in(&self, later: &Self) -> Self {
         let same = self.relations.iter().filter(|(name, relation)| later.relations.get(*name) == Some(relation));
         Self { relations: same.map(|(name, relation)| (name.clone(), relation.clone())).collect() }
     }
 
-    /// Tables and sequences that were written to be kept.
-    pub fn ours(&self) -> usize {
-        self.relations.values().filter(|relation| relation.ours).count()
+    /// The number of tables and sequences in the test dataset.
+    pub fn dataset_len(&self) -> usize {
+        self.relations.values().filter(|relation| relation.in_dataset).count()
     }
 
-    /// How much that is, in words.
+    /// The size of the dump, as text.
     pub fn summary(&self) -> String {
         let rows = |relation: &Relation| match relation.contents {
             Contents::Rows { count, .. } => count,
@@ -87,7 +88,7 @@ impl Relation {
     fn changed(&self, now: &Self) -> Option<Change> {
         match (&self.contents, &now.contents) {
             (Contents::Rows { count, .. }, Contents::Rows { count: counted, .. })
-                if !self.ours && self.definition == now.definition && (*count == 0 || *counted > 0) =>
+                if !self.in_dataset && self.definition == now.definition && (*count == 0 || *counted > 0) =>
             {
                 None
             }
@@ -124,9 +125,9 @@ mod tests {
     }
 
     fn dump(relations: &[(&str, bool, &str, Contents)]) -> PostgresDump {
-        let relation = |(name, ours, definition, contents): &(&str, bool, &str, Contents)| {
+        let relation = |(name, in_dataset, definition, contents): &(&str, bool, &str, Contents)| {
             let (schema, definition) = ("s".to_owned(), (*definition).to_owned());
-            ((*name).to_owned(), Relation { schema, ours: *ours, definition, contents: contents.clone() })
+            ((*name).to_owned(), Relation { schema, in_dataset: *in_dataset, definition, contents: contents.clone() })
         };
         PostgresDump { relations: relations.iter().map(relation).collect() }
     }
@@ -166,15 +167,15 @@ mod tests {
     }
 
     #[test]
-    fn a_table_that_is_gone_is_a_difference_and_of_new_ones_only_our_own() {
+    fn missing_tables_and_new_dataset_tables_are_differences() {
         let before = dump(&[("s.a", false, "d", rows(1, "a"))]);
-        let now = dump(&[("s.ours", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
-        let expected = [Difference::new("s", "s.a", Change::Gone), Difference::new("s", "s.ours", Change::New)];
+        let now = dump(&[("s.own", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
+        let expected = [Difference::new("s", "s.a", Change::Gone), Difference::new("s", "s.own", Change::New)];
         assert_eq!(before.against(&now), expected);
     }
 
     #[test]
-    fn what_changes_by_itself_is_left_out() {
+    fn relations_that_change_between_dumps_are_excluded() {
         let first = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(1, "a"))]);
         let later = dump(&[("s.still", true, "d", rows(1, "a")), ("s.busy", false, "d", rows(2, "b"))]);
         assert_eq!(first.unchanged_in(&later), dump(&[("s.still", true, "d", rows(1, "a"))]));

@@ -4,10 +4,10 @@ use super::{Change, Difference, Property};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How far an expiry may move: a key that is sent from one server to another is sent with the time that it has left.
+/// How far an expiry may drift: a key is transferred between servers with its remaining TTL.
 const EXPIRY_MAY_MOVE_MS: u64 = 5_000;
 
-/// Everything that a Redis held at one moment, as its own clock told it.
+/// The contents of a Redis at one time, by the server's clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedisDump {
     /// Milliseconds since 1970 when reading began.
@@ -17,10 +17,10 @@ pub struct RedisDump {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedisKey {
-    /// Who owned its slot.
+    /// The shard that owned the key's slot.
     pub shard: String,
     pub kind: String,
-    /// Of the value, in an order of its own where the type has none.
+    /// Digest of the value, in a canonical order for unordered types.
     pub digest: String,
     /// Milliseconds since 1970.
     pub expires_ms: Option<u64>,
@@ -33,7 +33,7 @@ impl RedisDump {
         Self { taken_ms: self.taken_ms, keys: keys.map(|(key, value)| (key.clone(), value.clone())).collect() }
     }
 
-    /// How much that is, in words.
+    /// The size of the dump, as text.
     pub fn summary(&self) -> String {
         let shards: Vec<String> = self
             .kinds_by_shard()
@@ -52,8 +52,7 @@ impl RedisDump {
         shards
     }
 
-    /// What of `self` is not in `now` as it was, and what is in `now` below `own` though it was not in `self`. Keys whose
-    /// time has come must be gone.
+    /// The keys that are missing or changed in `now`, and new keys with the prefix `own`. Expired keys must be gone.
     pub fn against(&self, now: &Self, own: &str) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (key, before) in &self.keys {
@@ -69,8 +68,8 @@ impl RedisDump {
                 }
             }
         }
-        let strangers = now.keys.iter().filter(|(key, _)| key.starts_with(own) && !self.keys.contains_key(*key));
-        differences.extend(strangers.map(|(key, after)| Difference::new(&after.shard, key, Change::New)));
+        let added = now.keys.iter().filter(|(key, _)| key.starts_with(own) && !self.keys.contains_key(*key));
+        differences.extend(added.map(|(key, after)| Difference::new(&after.shard, key, Change::New)));
         differences
     }
 }
@@ -120,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_may_be_gone_only_when_its_time_had_come_and_then_must_be() {
+    fn key_must_be_gone_exactly_when_expired() {
         let before = dump(0, &[("brief", key("string", "d", Some(20_000)))]);
         let gone = |at| !before.against(&dump(at, &[]), "").is_empty();
         assert!(gone(1_000));
@@ -131,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_of_our_own_that_was_not_there_before_is_a_difference_and_others_are_not() {
+    fn only_new_keys_with_the_dataset_prefix_are_differences() {
         let now = dump(1, &[("own:1", key("string", "d", None)), ("other", key("string", "d", None))]);
         assert_eq!(dump(0, &[]).against(&now, "own:"), [Difference::new("a:1", "own:1", Change::New)]);
     }

@@ -1,11 +1,11 @@
-//! Why a check could not see what it is about.
+//! Reasons why a check could not observe its subject.
 
 use crate::manifests::undeclared::UndeclaredPort;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Why a check has seen too little to say anything. Times are in microseconds.
+/// Why a check observed too little for a conclusion. Times are in microseconds.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum NotObserved {
@@ -15,62 +15,68 @@ pub enum NotObserved {
     PodsNotWatched,
     /// The contract names a Service that the manifests do not have.
     NoSuchService,
-    /// No other member of a store said what it sees.
+    /// No other member of a store reported its view.
     NoMemberAnswered,
     /// The members of a store name replicas at these addresses, which no pod has.
     UnknownReplicas { addresses: Vec<String> },
-    /// The client sent a request each `every_us` and not each `told_us`, since the machine was too busy.
-    BusyMachine { every_us: u64, told_us: u64 },
-    /// Probes of these pods had no answer in time, or their containers were not created, while so many tasks could run at once on so
-    /// few processors. Of that time, the share in which one had to wait, and the share that the machine's host gave to others.
+    /// The client sent a request every `every_us` instead of the configured `intended_us`, because the host was too busy.
+    BusyMachine {
+        every_us: u64,
+        #[serde(alias = "told_us")]
+        intended_us: u64,
+    },
+    /// Probes of these pods timed out, or their containers were not created, while the host was overloaded. Holds the
+    /// share of that time in which a task waited for a CPU, the share of CPU steal time, the runnable tasks and the CPU
+    /// count.
     BusyProcessors { pods: Vec<String>, waited_percent: u32, stolen_percent: u32, runnable: u32, processors: u32 },
-    /// In a power cut disks lost what nobody had synced for that time, and a store may lose more.
+    /// A power cut discarded unsynced writes of only this period, less than the store is allowed to lose.
     DisksLostLittle { lost_us: u64, allowed_us: u64 },
-    /// The metrics of an autoscaler ask for its pods without the load, too.
+    /// An autoscaler's metrics require its pods even without the load.
     PodsStillNeeded,
     /// An autoscaler may take that long to remove pods.
     SlowScaleDown { us: u64 },
-    /// An autoscaler had not added all pods that it may when waiting for them ended.
+    /// An autoscaler had not reached its maximum when the wait timed out.
     SlowScaleUp { after_us: u64, pods: i32, most: i32 },
     /// No pod was added under load within that time, so that none could be removed.
     NoPodAdded { after_us: u64 },
-    /// A job had run for that time, and may go on.
+    /// A job was still running after this time.
     JobRuns { job: String, us: u64 },
-    /// A job still runs in whose pods a stand-in has a part: the real program may end it.
+    /// A job with a stand-in in its pods is still running: the real program might complete it.
     JobWithStandIn { job: String },
-    /// Services or probes ask ports that no container declares: a stand-in answers there, and the real program may not.
+    /// Services or probes target ports that no container declares: a stand-in responds there, but the real program may
+    /// not.
     UndeclaredPorts { ports: Vec<UndeclaredPort> },
     /// The contract names no endpoint of a store.
     NoEndpoint,
-    /// A Service has one ready pod, so every client comes to it.
+    /// A Service has one ready pod, so every client reaches the same pod.
     OneReadyPod,
     /// Requests were sent too slowly to exceed a limit.
     SlowRequests { sent: u32, within_us: u64, per_second: u32 },
-    /// A connection ended while it was silent, and what its client says of that. nginx would have waited.
+    /// An idle connection was closed, with the client's error. nginx would have kept it open.
     ConnectionEnded { url: String, message: String },
-    /// What TLS clients were not told, and the errors that they had; none where nobody said anything.
+    /// Properties that TLS clients could not determine, each with the client's error, if there was one.
     NoTlsAnswer { properties: BTreeMap<String, Option<String>> },
-    /// Requests that were neither served nor refused, and what came of each.
+    /// Requests that were neither served nor refused, with the result of each.
     NotServed { requests: BTreeMap<String, String> },
-    /// Somebody else signed the client certificate in this Secret, so no expired one could be made.
+    /// An external CA signed the client certificate in this Secret, so an expired one could not be issued.
     ForeignAuthority { secret: String },
-    /// A symptom shows without its cause, and how.
+    /// A symptom is already present without its cause, in this state.
     SymptomBefore { state: String },
     /// Containers of the pod see the processes of others.
     SharedProcesses { pod: String },
-    /// Containers that could not be looked at, and why.
+    /// Containers that could not be inspected, with the errors.
     HiddenContainers { errors: BTreeMap<String, String> },
-    /// No series under which an alert fires follows from its expression, and the contract names none.
+    /// No series that triggers the alert can be derived from its expression, and the contract names none.
     UnknownCause,
-    /// Prometheus has no series of any metric in the expression of an alert, which is therefore off whatever happens.
+    /// Prometheus has no series for any metric in an alert's expression, so the alert can never fire.
     NoSeries { alert: String },
-    /// Only stand-ins run that answer, and have no metrics of the programs in whose place they are.
+    /// Only stand-ins run, and they do not export the metrics of the programs that they replace.
     MetricOfStandIn { metric: String },
-    /// There is no claim to try it with.
+    /// There is no claim to test with.
     NoClaim,
-    /// The cluster has one node, and it takes two.
+    /// The cluster has one node, and the check needs two.
     OneNode,
-    /// The API also refuses a pod that may mount the volume, and what it says.
+    /// The API also rejects a pod that may mount the volume, with this message.
     OwnerRefused { message: String },
     /// Nothing on this cluster enforces the policy.
     NoPolicyEngine { policy: String },
@@ -82,10 +88,10 @@ pub enum NotObserved {
     NoOtherRelease,
     /// Only the program of this workload knows which configuration it uses.
     ConfigurationInUse { workload: String },
-    /// Nothing was there before a procedure that it could have changed.
+    /// Nothing existed before a procedure that it could have changed.
     NothingToChange,
     /// This machine has no `promtool`.
     NoPromtool,
-    /// What `promtool` said when it could not replay the cause of an alert.
+    /// The output of `promtool` when it could not replay the cause of an alert.
     NotReplayed { message: String },
 }

@@ -1,11 +1,11 @@
-//! What fails together with an operation, as a history names it.
+//! Groups of operations in a history that fail together.
 
 use crate::schema1;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Operations of a group are served or not served together. In files it is one word, such as `shard:redis-0.redis:6379`.
+/// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 #[schemars(with = "String")]
@@ -16,9 +16,9 @@ pub enum OperationGroup {
     Stream(String),
     /// Fetches and acknowledgements of the durable consumer of a stream.
     Consumer(String),
-    /// Questions for where that consumer stands.
+    /// Queries for that consumer's ack floor.
     ConsumerFloor(String),
-    /// Everything that one service or store answers.
+    /// All operations on one service or store.
     Service(String),
 }
 
@@ -33,7 +33,7 @@ impl OperationGroup {
         Self::Service("postgres (reads)".to_owned())
     }
 
-    /// Transactions of several statements, and reads of what they have to leave as it is.
+    /// Multi-statement transactions, and reads of the invariant that they must preserve.
     pub fn postgres_transactions() -> Self {
         Self::Service("postgres (transactions)".to_owned())
     }
@@ -48,7 +48,7 @@ impl OperationGroup {
         Self::Service("etcd (reads)".to_owned())
     }
 
-    fn word_and_name(&self) -> (&'static str, &str) {
+    fn prefix_and_name(&self) -> (&'static str, &str) {
         match self {
             Self::Shard(name) => ("shard", name),
             Self::Stream(name) => ("stream", name),
@@ -61,7 +61,7 @@ impl OperationGroup {
 
 impl fmt::Display for OperationGroup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (word, name) = self.word_and_name();
+        let (word, name) = self.prefix_and_name();
         write!(f, "{word}:{name}")
     }
 }
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_survives_its_word() {
+    fn a_group_is_parsed_back_from_its_string() {
         let name = || "redis-0.redis.shop.svc:6379".to_owned();
         for group in [
             OperationGroup::Shard(name()),

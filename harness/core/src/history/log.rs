@@ -1,4 +1,4 @@
-//! A history put together from its lines.
+//! Builds a history from its lines.
 
 use std::collections::HashMap;
 use std::collections::HashSet;
@@ -37,7 +37,7 @@ pub struct History {
     pub observations: Vec<Observation>,
 }
 
-/// A line that is no part of a history.
+/// An invalid line in a history.
 #[derive(Debug, Error, PartialEq, Eq)]
 pub enum ParseError {
     #[error("line {line} of the history is not a record: {reason}")]
@@ -68,7 +68,7 @@ impl History {
         Ok(builder.history)
     }
 
-    /// Puts entries together.
+    /// Builds a history from entries.
     ///
     /// # Errors
     /// As [`History::parse`]; line numbers count entries from 1.
@@ -87,7 +87,7 @@ impl History {
         self.observations.extend(other.observations);
     }
 
-    /// Whether a dump was read to its end, at the last attempt, and every observation it announced arrived here.
+    /// Whether the last attempt at a dump completed, and every observation that it announced is present.
     pub fn is_complete(&self, dump: &Dump) -> bool {
         let mut announced = None;
         for seen in &self.observations {

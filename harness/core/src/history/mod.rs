@@ -1,8 +1,8 @@
-//! What clients did and what came of it: the raw material of every verdict about data.
+//! Client operations and their outcomes: the input of every verdict about data.
 //!
 //! - [`record`]: one line of a history: an invocation, its completion, or something read back afterwards.
-//! - [`group`]: what fails together with an operation.
-//! - [`log`]: a history put together from such lines, invocations paired with completions.
+//! - [`group`]: operations that fail together.
+//! - [`log`]: a history built from such lines, invocations paired with completions.
 //! - [`slot`]: which of Redis Cluster's hash slots a key belongs to.
 //!
 //! A history is written as JSON lines. Invocation and completion are separate lines, so that a client that dies leaves

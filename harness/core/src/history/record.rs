@@ -12,7 +12,7 @@ pub struct Stamp {
     pub wall_us: u64,
 }
 
-/// What a client set out to do.
+/// An operation that a client invoked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Operation {
@@ -20,7 +20,8 @@ pub enum Operation {
     RedisWrite { key: String, value: String, wait: Option<u32> },
     /// One row, inserted in a transaction of its own.
     PostgresInsert { key: String, value: String },
-    /// A register set to a version. Each has one writer, whose versions rise; a late write never sets one back.
+    /// A register set to a version. Each register has one writer with increasing versions; a late write never lowers
+    /// one.
     PostgresWrite { register: String, version: u64 },
     /// A read of a register.
     PostgresRead { register: String },
@@ -30,26 +31,26 @@ pub enum Operation {
     PostgresTotal { expected: i64 },
     /// One key, written once.
     EtcdPut { key: String, value: String },
-    /// A linearizable read of a key, asked of another member than the one that took it.
+    /// A linearizable read of a key, from a different member than the one that accepted the write.
     EtcdRead { key: String },
     /// A JetStream publish with `Nats-Msg-Id: msg_id`.
     NatsPublish { stream: String, subject: String, msg_id: String },
-    /// A durable consumer asked for its next messages.
+    /// A fetch of a durable consumer's next messages.
     NatsFetch { stream: String, consumer: String },
-    /// The acknowledgement of a message that the consumer was given for the `delivery`th time; it is written down when
-    /// the message is there, so the invocation is the delivery.
+    /// The acknowledgement of a message delivered to the consumer for the `delivery`th time. It is recorded when the
+    /// message arrives, so the invocation marks the delivery.
     NatsAck { stream: String, consumer: String, sequence: u64, delivery: u64 },
-    /// A question for where the consumer stands.
+    /// A query for the consumer's ack floor.
     NatsFloor { stream: String, consumer: String },
-    /// A job handed to the pipeline under a name of the client's own.
+    /// A job submitted to the pipeline under a client-chosen name.
     JobSubmit { name: String },
     /// One HTTP request.
     HttpProbe { target: String },
-    /// One question of the gRPC health protocol.
+    /// One gRPC health check.
     GrpcHealth { target: String },
     /// A ping over a WebSocket.
     WebSocket { target: String },
-    /// A look whether a stream of server-sent events is open.
+    /// A check that a stream of server-sent events is open.
     EventStream { target: String },
     /// A value written to a store and read, or a message published and received.
     WriteAndRead { target: String },
@@ -57,18 +58,18 @@ pub enum Operation {
     Connect { target: String },
 }
 
-/// What the system answered to an operation that succeeded.
+/// The system's response to a successful operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Reply {
-    /// `replicas` acknowledged within the time given to `WAIT`; absent where `WAIT` was not asked for or not answered.
+    /// `replicas` acknowledged within the `WAIT` timeout; absent if `WAIT` was not sent or not answered.
     RedisWrite {
         replicas: Option<u32>,
     },
     /// The transaction is committed.
     PostgresInsert,
     PostgresWrite,
-    /// The version that the register has; nothing where there is no such register.
+    /// The register's version; `None` if the register does not exist.
     PostgresRead {
         version: Option<u64>,
     },
@@ -77,11 +78,11 @@ pub enum Reply {
     PostgresTotal {
         total: i64,
     },
-    /// The revision that the store has since.
+    /// The store's revision after the write.
     EtcdPut {
         revision: u64,
     },
-    /// The revision in which the key was last written; nothing where there is no such key.
+    /// The revision in which the key was last written; `None` if the key does not exist.
     EtcdRead {
         revision: Option<u64>,
     },
@@ -89,7 +90,7 @@ pub enum Reply {
         sequence: u64,
         duplicate: bool,
     },
-    /// So many messages came.
+    /// The number of messages received.
     NatsFetch {
         messages: u32,
     },
@@ -103,7 +104,7 @@ pub enum Reply {
     JobSubmit {
         job: String,
     },
-    /// The server ended the connection before it had answered.
+    /// The server closed the connection before responding.
     Cut,
     HttpProbe {
         status: u16,
@@ -114,7 +115,7 @@ pub enum Reply {
     },
     WebSocket,
     EventStream,
-    /// A WebSocket or a stream of events that was kept had broken off, and a new one is open.
+    /// A long-lived WebSocket or event stream had disconnected and was reopened.
     Reopened,
     WriteAndRead,
     Connect,
@@ -124,11 +125,12 @@ pub enum Reply {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// The system said that it is done.
+    /// The system confirmed success.
     Ok,
-    /// Nobody accepted the connection, so that the request never left the client. Clients of Services tell it from other failures.
+    /// The connection was refused, so the request never left the client. Clients of Services distinguish this from
+    /// other failures.
     Refused,
-    /// The system said that it is not done, or the request provably never left the client.
+    /// The system reported failure, or the request provably never left the client.
     Failed,
     /// Timeout, broken connection, dead client: it may have happened, now or later, or not.
     Unknown,
@@ -141,14 +143,15 @@ impl Outcome {
     }
 }
 
-/// One run of a job, as whoever did it wrote it down: in microseconds since 1970. One that was cut off has only a beginning.
+/// One run of a job as recorded by its worker, in microseconds since the Unix epoch. An interrupted run has only a
+/// start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct JobRun {
     pub began_us: u64,
     /// The system confirmed the end of the job to this run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_us: Option<u64>,
-    /// The run gave the job back, for another one.
+    /// When the run released the job for another run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub given_back_us: Option<u64>,
 }
@@ -157,7 +160,7 @@ pub struct JobRun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Observation {
-    /// The value of a key; `None` where the owner of its slot says that there is no such key.
+    /// The value of a key; `None` if the owner of its slot reports that it does not exist.
     RedisValue { key: String, value: Option<String> },
     /// The row of a key; `None` where the table has none.
     PostgresRow { key: String, value: Option<String> },
@@ -165,10 +168,11 @@ pub enum Observation {
     EtcdValue { key: String, value: Option<String>, revision: Option<u64> },
     /// A message found in a stream.
     NatsMessage { stream: String, sequence: u64, msg_id: String },
-    /// Where a durable consumer stood in the end: `undelivered` messages it never gave out, `unacknowledged` it waits for.
+    /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
     NatsConsumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
     /// A job's state as the system reports it; `None` where the system does not know the job. `ends` counts the
-    /// transitions into a final state that were seen. `runs` are those that the system tells of; many tell of none.
+    /// transitions into a final state that were seen. `runs` are those that the system reports; many systems report
+    /// none.
     JobState {
         job: String,
         state: Option<String>,
@@ -177,16 +181,16 @@ pub enum Observation {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         runs: Vec<JobRun>,
     },
-    /// What DNS said of a name, when the client asked at that time; no addresses where it knew none.
+    /// The result of a DNS lookup at that time; no addresses if the name did not resolve.
     Lookup { name: String, addresses: Vec<String>, at_us: u64 },
-    /// A dump was read to its end and holds `count` observations: what it does not show is not there.
+    /// A dump was read to its end and holds `count` observations: anything not in it does not exist.
     DumpComplete { dump: Dump, count: u64 },
-    /// The client read what it could of a dump, and why it could not read the rest.
+    /// The client could read only part of a dump, because of this error.
     DumpFailed { dump: Dump, error: String },
 }
 
 impl Observation {
-    /// The dump that this is an item of; none for the lines that end a dump.
+    /// The dump that this observation belongs to; `None` for the lines that end a dump.
     pub fn dump(&self) -> Option<Dump> {
         match self {
             Self::RedisValue { .. } => Some(Dump::Redis),

@@ -1,4 +1,4 @@
-//! DNS names of single pods: those of a StatefulSet have some only with the Service that it names.
+//! Per-pod DNS names: pods of a StatefulSet have them only if its governing Service exists.
 
 use super::{Lint, Problem, Reference};
 use crate::expectation::{Expectation, REFERS};
@@ -7,8 +7,8 @@ use crate::manifests::workload::Workload;
 use regex::{Regex, escape};
 
 impl<'a> Lint<'a, '_> {
-    /// A `serviceName` without its Service. Many charts have one, and nothing is wrong with that until something in the manifests uses
-    /// names of the pods.
+    /// A `serviceName` whose Service is missing. Many charts do this; it is a mistake only if the manifests use the
+    /// pods' DNS names.
     pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let governing = set.object["spec"]["serviceName"].as_str().filter(|name| {
             !name.is_empty() && self.is_all_of(set.namespace()) && !self.manifests.has("Service", set.namespace(), name)
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_pods_are_told_from_other_words() {
+    fn only_pod_dns_names_match() {
         let names = names_of_pods("db", &["db", "db-headless"]).unwrap();
         for (text, expected) in [
             ("redis://db-0.db:6379", Some("db-0.db")),

@@ -1,4 +1,4 @@
-//! Autoscalers that have nothing to scale, cannot tell when to, or work against another: those of Kubernetes and of KEDA.
+//! Kubernetes and KEDA autoscalers that have no target, have no usable metric, or conflict with each other.
 
 use super::quotas::amount;
 use super::{LimitedUse, Lint, MistakeKind, Problem, Reference};
@@ -35,7 +35,7 @@ impl<'a> Lint<'a, '_> {
             return found;
         }
         found.extend(without_requests(workload, &spec).into_iter().map(|problem| (REFERS, problem)));
-        // For what is measured otherwise there may be more all the same.
+        // Other metrics may still trigger a scale-up.
         let is_other = |metric: &Value| ["external", "object", "pods"].iter().any(|other| !metric[*other].is_null());
         if !list(&spec, "metrics").any(is_other) {
             found.extend(
@@ -46,7 +46,8 @@ impl<'a> Lint<'a, '_> {
         found
     }
 
-    /// An earlier autoscaler of the same workload. Of a ScaledObject and another autoscaler KEDA refuses the later one.
+    /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later
+    /// one.
     fn rival(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
         let mut before = self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
         let is_rival = |other: &&Manifest| {
@@ -58,14 +59,15 @@ impl<'a> Lint<'a, '_> {
         Some((SCALES, Problem::new(other.clone(), MistakeKind::TwoAutoscalers { other, workload })))
     }
 
-    /// Numbers of pods that KEDA refuses, and triggers whose authentication is not there.
+    /// Replica counts that KEDA rejects, and triggers whose authentication is missing.
     pub(super) fn keda(&self, scaled: &'a Manifest) -> Vec<(Expectation, Problem)> {
         const AUTHENTICATION: &str = "TriggerAuthentication";
         if scaled.group() != KEDA {
             return vec![];
         }
         let namespace = scaled.namespace();
-        // Like the Secrets that they name, they may all come from elsewhere; those of the whole cluster mostly do.
+        // Like the Secrets that they name, TriggerAuthentications may all come from elsewhere; cluster-wide ones
+        // usually do.
         let are_here = self.is_all_of(namespace)
             && self.manifests.of_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
         let named = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
@@ -82,7 +84,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Time zones of cron triggers that are misspelt. A name that resembles none may be newer than the list of this program.
+/// Misspelt time zones in cron triggers. A name that resembles no known zone may be newer than Gauntlet's list.
 fn unknown_zones(scaled: &Manifest) -> Vec<Problem> {
     let cron = list(&scaled.object["spec"], "triggers").filter(|trigger| trigger["type"] == "cron");
     let zones: BTreeSet<&str> = cron.filter_map(|trigger| trigger["metadata"]["timezone"].as_str()).collect();
@@ -95,14 +97,14 @@ fn unknown_zones(scaled: &Manifest) -> Vec<Problem> {
     zones.into_iter().filter_map(problem).collect()
 }
 
-/// Whether a ScaledObject goes on with this HorizontalPodAutoscaler in place of one of its own.
+/// Whether a ScaledObject adopts this HorizontalPodAutoscaler instead of creating its own.
 fn takes_over(scaled: &Manifest, other: &Manifest) -> bool {
     const TRANSFER: &str = "scaledobject.keda.sh/transfer-hpa-ownership";
     let own = &scaled.object["spec"]["advanced"]["horizontalPodAutoscalerConfig"]["name"];
     scaled.object["metadata"]["annotations"][TRANSFER] == "true" && *own == other.name()
 }
 
-/// Numbers of pods that a ScaledObject cannot have. Of a ScaledJob KEDA takes the maximum where the minimum is above it.
+/// Invalid replica counts of a ScaledObject. For a ScaledJob, KEDA caps the minimum at the maximum.
 fn refused_counts(scaled: &Manifest) -> Option<MistakeKind> {
     let most = scaling(scaled)?["maxReplicas"].as_u64()?;
     let count = |key: &str| scaled.object["spec"][key].as_u64();
@@ -116,7 +118,7 @@ fn refused_counts(scaled: &Manifest) -> Option<MistakeKind> {
     Some(MistakeKind::IdleNotBelowMinimum { idle, least: least.unwrap_or(0) })
 }
 
-/// Resources by whose use pods are scaled, and of which a container requests none.
+/// Resources whose utilization drives scaling, but for which a container has no request.
 fn without_requests(workload: &Workload<'_>, spec: &Value) -> Vec<Problem> {
     let metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
     let of_use = metrics.filter(|metric| metric["target"]["type"] == "Utilization");
@@ -134,9 +136,9 @@ fn without_requests(workload: &Workload<'_>, spec: &Value) -> Vec<Problem> {
     lacking.collect()
 }
 
-/// Where the limits of its containers keep a workload from ever using as much CPU as its autoscaler waits for.
+/// Detects CPU limits that keep a workload from ever reaching its autoscaler's utilization target.
 pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> {
-    /// An autoscaler overlooks a tenth.
+    /// An autoscaler ignores deviations of up to 10%.
     const TOLERANCE: f64 = 1.1;
     let mut metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
     let aim = metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;

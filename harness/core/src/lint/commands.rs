@@ -1,4 +1,4 @@
-//! What the commands of containers lead to: pods that wait for ever before they start, and pods that are killed as they end.
+//! Mistakes in container commands: pods that wait forever at startup, and pods that are killed during shutdown.
 
 use super::hook::sleep;
 use super::shell;
@@ -15,13 +15,13 @@ use std::sync::LazyLock;
 static VARIABLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$(?:\((\w+)\)|\{(\w+)\}|(\w+))").expect("it is a pattern"));
 
-/// How the documentation of Kubernetes writes the end of a name in the pod's own namespace.
+/// The DNS suffix for the pod's own namespace, as the Kubernetes documentation writes it.
 const OWN_NAMESPACE: &str = ".$(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace).svc.cluster.local";
 
-/// What may end a loop before its condition holds, or the script.
+/// Keywords that may exit a loop, or the script, before the loop's condition holds.
 const ENDS: [&str; 11] = ["break", "exit", "return", "timeout", "kill", "exec", "eval", "trap", "alias", "$((", "++"];
 
-/// A name that a container waits for, with the port where it asks one.
+/// A host name that a container waits for, with the port if it connects to one.
 #[derive(Debug, PartialEq, Eq)]
 struct Awaited {
     name: String,
@@ -29,14 +29,14 @@ struct Awaited {
 }
 
 impl<'a> Lint<'a, '_> {
-    /// Init containers that wait for a Service which nobody makes, or for a port that it does not have.
+    /// Init containers that wait for a missing Service, or for a port that the Service lacks.
     pub(super) fn waits(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
-        // With these a pod may know other names than those of Services.
+        // With these settings a pod may resolve names other than those of Services.
         let mut resolving = ["dnsConfig", "dnsPolicy", "hostAliases", "hostNetwork"].iter();
         if !self.is_all_of(workload.namespace) || resolving.any(|key| !workload.spec()[*key].is_null()) {
             return vec![];
         }
-        // Others start beside a sidecar.
+        // A sidecar does not block other containers from starting.
         let first = list(workload.spec(), "initContainers").filter(|container| container["restartPolicy"] != "Always");
         let problems = first.flat_map(|container| {
             let of = container["name"].as_str().unwrap_or_default();
@@ -52,13 +52,13 @@ impl<'a> Lint<'a, '_> {
             return Some(self.missing(Some(workload.manifest), reference, "Service", name));
         };
         let (spec, port) = (&service.object["spec"], awaited.port?);
-        // Without an address of its own, its name leads to others' addresses, on any port.
+        // Without a cluster IP, the name resolves to other addresses, where any port may be open.
         let has_address = spec["clusterIP"] != "None" && spec["type"] != "ExternalName";
         let has_port = list(spec, "ports").any(|known| is_tcp(known) && known["port"] == port);
         (has_address && !has_port).then(|| missing_port(reference, name.to_owned(), port.to_string()))
     }
 
-    /// No time for pods to end, or hooks that still sleep when it is up: requests that their program answers are cut.
+    /// A zero grace period, or hooks that still sleep when it expires: in-flight requests are dropped.
     pub(super) fn hooks(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
         let time = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
         if workload.replicas() < 2 || self.manifests.services(workload).next().is_none() {
@@ -68,7 +68,7 @@ impl<'a> Lint<'a, '_> {
             return vec![(SERVES, Problem::new("", MistakeKind::NoGracePeriod))];
         }
         let too_long = workload.containers().filter_map(|container| {
-            // Where `sleep` is the hook's action, the API compares.
+            // If the hook uses the `sleep` action, the API validates it.
             let seconds = sleep(&container["lifecycle"]["preStop"])?.seconds;
             let container = container["name"].as_str()?.to_owned();
             let about = container.clone();
@@ -79,7 +79,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// The script of a shell, where this is one: `sh -c` and what follows.
+/// The script of an `sh -c` command, if the command is one.
 pub(super) fn script<'a>(words: &[&'a str]) -> Option<&'a str> {
     const SHELLS: [&str; 4] = ["sh", "ash", "bash", "dash"];
     let (shell, arguments) = words.split_first()?;
@@ -88,24 +88,24 @@ pub(super) fn script<'a>(words: &[&'a str]) -> Option<&'a str> {
     arguments.get(option + 1).copied().filter(|_| shell.rsplit('/').next().is_some_and(|name| SHELLS.contains(&name)))
 }
 
-/// Names without a domain that a container waits for, as long as it takes.
+/// Unqualified host names that a container waits for indefinitely.
 fn awaited(container: &Value) -> Vec<Awaited> {
     let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
     let Some(script) = script(&words.collect::<Vec<&str>>()) else { return vec![] };
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), container);
     // Options of this name limit a single attempt.
     let others = script.replace("-timeout", "");
-    // A proxy answers for names that nobody has.
+    // A proxy responds even for names that do not exist.
     let is_proxy =
         |variable: &Value| variable["name"].as_str().is_some_and(|name| name.to_ascii_lowercase().ends_with("_proxy"));
     if ENDS.iter().any(|end| others.contains(end)) || list(container, "env").any(is_proxy) {
         return vec![];
     }
     let tokens = shell::tokens(&script);
-    shell::awaited(&tokens).iter().filter_map(|condition| asked(condition)).collect()
+    shell::awaited(&tokens).iter().filter_map(|condition| target_of(condition)).collect()
 }
 
-/// The script with the plain values of its container's variables, but for those that it sets itself.
+/// Substitutes the container's literal environment variables into the script, except those that the script sets.
 fn with_variables(script: &str, container: &Value) -> String {
     let value = |name: &str| {
         let value = list(container, "env").find(|variable| variable["name"] == name)?["value"].as_str()?;
@@ -119,8 +119,8 @@ fn with_variables(script: &str, container: &Value) -> String {
     VARIABLE.replace_all(script, filled_in).into_owned()
 }
 
-/// What a command asks that fails as long as nobody answers.
-fn asked(command: &[&str]) -> Option<Awaited> {
+/// The target of a command that fails until that target responds.
+fn target_of(command: &[&str]) -> Option<Awaited> {
     let end = command.iter().position(|word| word.contains(['<', '>'])).unwrap_or(command.len());
     let (program, arguments) = command[..end].split_first()?;
     let (name, port) = match (*program, arguments) {
@@ -152,8 +152,8 @@ fn address<'a>(operands: &[&'a str]) -> Option<(&'a str, Option<u64>)> {
     }
 }
 
-/// Arguments that are no options. `plain` are the letters of options that stand alone, `valued` of those with a value; `None` where there
-/// are others, which may change what is asked.
+/// The non-option arguments. `plain` lists option letters without a value, `valued` those with one. Returns `None` for
+/// other options, which may change the target.
 fn operands<'a>(arguments: &[&'a str], plain: &str, valued: &str) -> Option<Vec<&'a str>> {
     const PLAIN: [&str; 8] =
         ["--fail", "--head", "--insecure", "--location", "--quiet", "--show-error", "--silent", "--spider"];

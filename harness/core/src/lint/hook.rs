@@ -1,5 +1,5 @@
-//! How long the commands of hooks sleep: pods are killed in the middle of a sleep that is too long, and stand-ins sleep as long as the
-//! program would.
+//! How long hook commands sleep: pods are killed during a sleep that is too long, and stand-ins sleep as long as the
+//! real program would.
 
 use super::commands::script;
 use super::shell::{self, Token};
@@ -14,20 +14,20 @@ pub struct Sleep {
     pub is_all: bool,
 }
 
-/// How long the command of a hook sleeps before it does anything else. `None` where it does something else first, where only a run tells
-/// how long, and of hooks that are no command.
+/// How long a hook's command sleeps before doing anything else. `None` if it does something else first, if the duration
+/// is known only at run time, or if the hook is not a command.
 pub fn sleep(hook: &Value) -> Option<Sleep> {
     let words: Vec<&str> = list(&hook["exec"], "command").filter_map(Value::as_str).collect();
     let tokens = shell::tokens(&script(&words).map_or_else(|| words.join(" "), str::to_owned));
     let [Token::Word(program), Token::Word(time), after @ ..] = &tokens[..] else { return None };
-    let waits = matches!(after.first(), None | Some(Token::End | Token::Joint)) && !runs_on(after);
+    let waits = matches!(after.first(), None | Some(Token::End | Token::Joint)) && !is_background(after);
     let seconds = time.trim_end_matches('s').parse().ok()?;
     let is_all = after.iter().all(|token| *token == Token::End);
     (waits && program.rsplit('/').next() == Some("sleep")).then_some(Sleep { seconds, is_all })
 }
 
-/// Whether the command that these tokens go on with runs in the background.
-fn runs_on(tokens: &[Token]) -> bool {
+/// Whether the command that these tokens continue runs in the background.
+fn is_background(tokens: &[Token]) -> bool {
     tokens.iter().find(|token| matches!(token, Token::End | Token::Background)) == Some(&Token::Background)
 }
 

@@ -1,4 +1,4 @@
-//! Names of images that no cluster accepts: an empty tag variable leaves `web:` behind.
+//! Invalid image names: for example, an empty tag variable leaves `web:`.
 
 use regex::Regex;
 use std::sync::LazyLock;
@@ -13,7 +13,7 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("^(?:{host}/)?{PATH}(?:/{PATH})*(?::{tag})?(?:@{DIGEST})?$")).expect("it is a pattern")
 });
 
-/// Whether an image can have this name.
+/// Whether `name` is a valid image reference.
 pub fn is_valid(name: &str) -> bool {
     REFERENCE.is_match(name)
 }
@@ -23,7 +23,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_told_from_what_variables_leave_behind() {
+    fn image_references_are_validated() {
         let digest = "a".repeat(64);
         for name in [
             "nginx",

@@ -1,27 +1,28 @@
-//! What is wrong with an object, as data: reports make the sentences. Runs are recorded with it, so variants and fields keep their names.
+//! Kinds of mistakes, as data that reports turn into sentences. They are serialized in recorded runs, so variants and
+//! fields must keep their names.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A mistake that reading the manifests shows. Objects are named as `ConfigMap settings`, amounts are as Kubernetes writes them.
+/// A mistake found in the manifests. Objects are named like `ConfigMap settings`; amounts are Kubernetes quantities.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum MistakeKind {
-    /// What the API says where it refuses the object.
+    /// The API rejects the object with this message.
     Refused {
         message: String,
     },
-    /// It has `generateName` alone.
+    /// The object has only `generateName`.
     MissingName,
 
-    /// Another object is not there, or is in another namespace than the one that was meant.
+    /// A referenced object is missing, or is not in the intended namespace.
     MissingObject {
         reference: Reference,
         object: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         namespace: Option<String>,
     },
-    /// Its pods cannot start without these.
+    /// The object's pods cannot start without these objects.
     MissingObjects {
         objects: Vec<String>,
     },
@@ -31,7 +32,7 @@ pub enum MistakeKind {
         service: String,
         port: String,
     },
-    /// A Service, or an Ingress that the controller cannot lead there: the Service or its port is not there.
+    /// The controller cannot route to a backend: the Service or its port is missing.
     MissingBackend,
     /// A ConfigMap or a Secret has no such key.
     MissingKey {
@@ -43,7 +44,7 @@ pub enum MistakeKind {
         config_map: String,
         path: String,
     },
-    /// No API group has the kind that is to be scaled in this version.
+    /// The scale target's kind does not exist in this API version.
     MissingKind {
         api_version: String,
         name: String,
@@ -53,32 +54,32 @@ pub enum MistakeKind {
         service: String,
     },
     SelectsNone,
-    /// A Service sends to a port by a name that no container of its pods has.
+    /// A Service targets a port name that no container of its pods declares.
     MissingTargetPort {
         port: String,
     },
-    /// A policy admits a port by a name that no container of its pods has.
+    /// A policy allows ingress on a port name that no container of its pods declares.
     MissingAdmittedPort {
         port: String,
     },
-    /// A policy lets pods ask others for a port that these do not have.
+    /// A policy allows egress to a port that the target pods do not declare.
     MissingPeerPort {
         port: String,
     },
-    /// A probe asks a port by a name that its container does not have.
+    /// A probe uses a port name that its container does not declare.
     MissingProbedPort {
         probe: String,
         container: String,
         port: String,
     },
-    /// The same of a hook.
+    /// A hook uses a port name that its container does not declare.
     MissingHookPort {
         hook: String,
         container: String,
         port: String,
     },
 
-    /// No image can have this name.
+    /// The image name is invalid.
     ImageName {
         image: String,
     },
@@ -86,7 +87,7 @@ pub enum MistakeKind {
     UpdateStopsAll,
     /// Pods behind a Service are killed at once when they are replaced.
     NoGracePeriod,
-    /// No day is ever that of a schedule.
+    /// A schedule matches no date.
     NeverRuns {
         schedule: String,
     },
@@ -96,24 +97,24 @@ pub enum MistakeKind {
         seconds: u64,
         killed_after_seconds: u64,
     },
-    /// Replicas on different nodes share a volume that one node at a time can have.
+    /// Replicas on different nodes share a volume that only one node at a time can mount.
     SharedClaim {
         claim: String,
     },
 
-    /// A budget lets so many pods of a store go that the others are no quorum.
+    /// A budget allows so many evictions that a store loses its quorum.
     NoQuorum {
         workload: String,
         leaving: u64,
         replicas: u64,
-        /// Why so many are needed, as a contract says it.
+        /// The contract's reason for the quorum size.
         because: String,
     },
-    /// A budget lets none of so many pods be evicted.
+    /// A budget allows no eviction with this number of pods.
     NoEviction {
         pods: u64,
     },
-    /// The same once an autoscaler has scaled down.
+    /// A budget allows no eviction once an autoscaler has scaled down.
     NoEvictionAtMinimum {
         pods: u64,
     },
@@ -127,14 +128,14 @@ pub enum MistakeKind {
         workload: String,
     },
 
-    /// An autoscaler adds no pods, since they cannot use enough.
+    /// An autoscaler adds no pods, because their limits keep them below its target.
     LimitedUse(LimitedUse),
     /// Another autoscaler scales the same workload.
     TwoAutoscalers {
         other: String,
         workload: String,
     },
-    /// An autoscaler goes by the use of something that a container does not request.
+    /// An autoscaler scales on a resource for which a container has no request.
     NoRequest {
         resource: String,
         container: String,
@@ -143,7 +144,7 @@ pub enum MistakeKind {
         zone: String,
         meant: String,
     },
-    /// KEDA refuses such numbers of pods.
+    /// KEDA rejects these replica counts.
     MinimumAboveMaximum {
         least: u64,
         most: u64,
@@ -153,29 +154,29 @@ pub enum MistakeKind {
         least: u64,
     },
 
-    /// A policy admits the port of a Service in place of the one on which its pods are reached.
+    /// A policy allows a Service's port instead of its target port.
     PortOfService {
         service: String,
         port: u64,
         reached_on: u64,
     },
-    /// Policies admit nobody to the pods of a Service.
+    /// Policies block all traffic to the pods of a Service.
     AdmitsNobody {
         ports: Vec<String>,
     },
 
-    /// A quota counts something of which a container says nothing.
+    /// A quota covers a resource that a container does not specify.
     UncountedContainer {
         counted: String,
         container: String,
     },
-    /// Pods want more than a quota allows.
+    /// Pods need more than a quota allows.
     ExceededQuota {
         counted: String,
         allowed: String,
         wanted: String,
     },
-    /// A container wants more than a limit range allows.
+    /// A container's limit exceeds the maximum of a LimitRange.
     ExceededLimit {
         resource: String,
         allowed: String,
@@ -201,11 +202,11 @@ pub enum MistakeKind {
     NoAuthSecret {
         auth_type: String,
     },
-    /// The Secret with the credentials of an Ingress is not there.
+    /// The Secret with an Ingress's credentials is missing.
     MissingCredentials {
         secret: String,
     },
-    /// The same Secret has no key `auth`.
+    /// The Secret with an Ingress's credentials has no key `auth`.
     CredentialsWithoutKey {
         secret: String,
     },
@@ -214,12 +215,12 @@ pub enum MistakeKind {
     MissingWorkload {
         workload: String,
     },
-    /// No container of a workload has the variable that tells the size of its pool of connections.
+    /// No container of a workload has the variable that sets its connection pool size.
     MissingVariable {
         workload: String,
         variable: String,
     },
-    /// The same variable is no number.
+    /// The pool size variable is not a number.
     VariableNotNumber {
         workload: String,
         variable: String,
@@ -227,7 +228,7 @@ pub enum MistakeKind {
     },
 }
 
-/// Limits keep pods from using as much CPU as their autoscaler waits for; both in percent of what they request.
+/// CPU limits keep pods below their autoscaler's utilization target. Both values are percentages of the requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 pub struct LimitedUse {
     pub percent: u64,
@@ -238,22 +239,22 @@ pub struct LimitedUse {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reference {
-    /// Its pods need it.
+    /// The referring object's pods need the target.
     Pods,
     /// A Secret is for the token of this account.
     Token,
     /// A binding has this role.
     Binding,
-    /// A webhook asks it.
+    /// A webhook calls the target.
     Webhook,
-    /// A route leads there.
+    /// A route forwards to the target.
     Route,
-    /// An autoscaler scales it.
+    /// An autoscaler scales the target.
     Scaling,
-    /// A trigger of KEDA needs it.
+    /// A KEDA trigger needs the target.
     Trigger,
-    /// The DNS name of a pod that is in use is known only with it.
+    /// This pod DNS name is in use and resolves only if the target exists.
     PodName(String),
-    /// The init container of this name waits for it.
+    /// The init container of this name waits for the target.
     InitContainer(String),
 }

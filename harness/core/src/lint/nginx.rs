@@ -1,4 +1,4 @@
-//! What the admission webhook of ingress-nginx refuses. Ingresses for other controllers are not looked at.
+//! Ingresses that the ingress-nginx admission webhook rejects. Ingresses for other controllers are not checked.
 
 use super::{MistakeKind, Problem};
 use crate::manifests::{Manifest, list};
@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 const ANNOTATIONS: &str = "nginx.ingress.kubernetes.io/";
 
-/// Whether an Ingress is for it: by its class, or by its annotations.
-fn is_meant(ingress: &Manifest) -> bool {
+/// Whether an Ingress is for ingress-nginx, judging by its class or annotations.
+fn is_for_nginx(ingress: &Manifest) -> bool {
     let metadata = &ingress.object["metadata"]["annotations"];
     let classes = [&ingress.object["spec"]["ingressClassName"], &metadata["kubernetes.io/ingress.class"]];
     let mut annotations = metadata.as_object().into_iter().flatten();
@@ -20,18 +20,18 @@ fn is_meant(ingress: &Manifest) -> bool {
 ///
 /// Rule: kubernetes.github.io/ingress-nginx/faq, "Validation Of path"; the default since its release 1.12.
 pub fn refused_path(ingress: &Manifest, path: &Value) -> Option<MistakeKind> {
-    const OF_PATTERNS: [char; 12] = ['(', ')', '*', '[', ']', '{', '}', '+', '?', '|', '^', '$'];
+    const REGEX_CHARACTERS: [char; 12] = ['(', ')', '*', '[', ']', '{', '}', '+', '?', '|', '^', '$'];
     let (text, kind) = (path["path"].as_str()?, path["pathType"].as_str()?);
-    let is_refused = ["Exact", "Prefix"].contains(&kind) && text.contains(OF_PATTERNS) && is_meant(ingress);
+    let is_refused = ["Exact", "Prefix"].contains(&kind) && text.contains(REGEX_CHARACTERS) && is_for_nginx(ingress);
     is_refused.then(|| MistakeKind::RefusedPath { path: text.to_owned(), path_type: kind.to_owned() })
 }
 
-/// The Secret with the credentials that an Ingress asks for, which is in its own namespace. `None` where it asks for none.
+/// The credentials Secret that an Ingress requires from its own namespace. `None` if it requires none.
 ///
 /// Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Authentication".
 ///
 /// # Errors
-/// Why ingress-nginx denies its routes, whatever Secrets there are.
+/// Why ingress-nginx denies the Ingress's routes, regardless of which Secrets exist.
 pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, MistakeKind> {
     let annotations = &ingress.object["metadata"]["annotations"];
     let (kind, secret) = (format!("{ANNOTATIONS}auth-type"), format!("{ANNOTATIONS}auth-secret"));
@@ -51,13 +51,13 @@ pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, MistakeKind> {
     }
 }
 
-/// Paths of a host that an earlier Ingress, of whichever namespace, has already. Canaries share theirs on purpose.
+/// Host paths already used by an earlier Ingress in any namespace. Canaries share theirs on purpose.
 pub fn taken(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     let is_canary =
         |ingress: &Manifest| ingress.object["metadata"]["annotations"][format!("{ANNOTATIONS}canary")] == "true";
     let class = |ingress: &Manifest| ingress.object["spec"]["ingressClassName"].clone();
     let both = [ingress, earlier];
-    if both.iter().any(|it| is_canary(it) || !is_meant(it)) || class(ingress) != class(earlier) {
+    if both.iter().any(|it| is_canary(it) || !is_for_nginx(it)) || class(ingress) != class(earlier) {
         return vec![];
     }
     let (own, theirs) = (routes(ingress), routes(earlier));

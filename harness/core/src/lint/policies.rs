@@ -1,4 +1,4 @@
-//! NetworkPolicies for pods or ports that nobody has, and Services that they keep everybody from.
+//! NetworkPolicies for pods or ports that do not exist, and Services that policies block completely.
 
 use super::{Lint, MistakeKind, Pods, Problem, selects_none};
 use crate::expectation::{ANSWERS, Expectation, REFERS};
@@ -7,8 +7,8 @@ use crate::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// What names of ports begin with that belong to containers which a cluster adds to pods.
-const OF_ADDED_CONTAINERS: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
+/// Port name prefixes of containers that a cluster injects into pods.
+const INJECTED_PORT_PREFIXES: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
 
 impl Pods<'_> {
     /// The number of a port that is given by number or by name.
@@ -36,7 +36,7 @@ impl<'a> Lint<'a, '_> {
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
-    /// Ports of Services that a policy admits in place of those of their pods.
+    /// Service ports that a policy allows instead of the pods' target ports.
     fn ports_of_services(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let rules = list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
@@ -63,7 +63,7 @@ impl<'a> Lint<'a, '_> {
         mistaken.collect()
     }
 
-    /// Ports that a policy names and that no container has, of its pods or of those that they may ask.
+    /// Port names in a policy that no container declares, in its own pods or in their egress targets.
     fn unknown_ports(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let spec = &policy.object["spec"];
         let mut problems = Vec::new();
@@ -83,7 +83,7 @@ impl<'a> Lint<'a, '_> {
         problems
     }
 
-    /// The pods that a rule lets others ask; `None` where it may mean some that are not in the manifests.
+    /// The target pods of an egress rule; `None` if it may match pods that are not in the manifests.
     fn peers(&self, namespace: &str, rule: &Value) -> Option<Vec<&Pods<'a>>> {
         const NAME: &str = "kubernetes.io/metadata.name";
         let mut peers = Vec::new();
@@ -99,7 +99,7 @@ impl<'a> Lint<'a, '_> {
         (!peers.is_empty()).then_some(peers)
     }
 
-    /// A Service that policies keep everybody from. Where one of them has a mistake, that is told of the policy.
+    /// A Service that policies block completely. If one of the policies has a mistake, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let mut policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
         if policies.any(|policy| !self.policy(policy).is_empty()) {
@@ -109,26 +109,26 @@ impl<'a> Lint<'a, '_> {
         self.closed(service).map(problem).into_iter().collect()
     }
 
-    /// Why nobody reaches a Service: policies let others in to its pods, and nobody on a port that it leads to.
+    /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
     pub(super) fn closed(&self, service: &Manifest) -> Option<MistakeKind> {
         let (namespace, spec) = (service.namespace(), &service.object["spec"]);
         let selects_some = spec["selector"].as_object().is_some_and(|selector| !selector.is_empty());
-        // One without an address often only gives names to pods.
+        // A headless Service often exists only to give pods DNS names.
         if !selects_some || spec["clusterIP"] == "None" || !self.is_all_of(namespace) {
             return None;
         }
         let pods = self.selected(namespace, &json!({"matchLabels": spec["selector"]}));
         let ports: Vec<&Value> = list(spec, "ports").collect();
-        let is_closed = |port: &&Value| pods.iter().all(|pods| self.shuts(pods, target_port(port)));
+        let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, target_port(port)));
         (!pods.is_empty() && !ports.is_empty() && ports.iter().all(is_closed)).then(|| {
             let ports = ports.iter().map(|port| port["port"].to_string());
             MistakeKind::AdmitsNobody { ports: ports.collect() }
         })
     }
 
-    /// Whether policies admit traffic to pods, and none on this port. Where they admit none at all, others may that are not in the
-    /// manifests.
-    fn shuts(&self, pods: &Pods<'a>, port: &Value) -> bool {
+    /// Whether policies allow some ingress to the pods, but none on this port. If they allow none at all, policies
+    /// outside the manifests may.
+    fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
         let is_about = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
             let is_of_ingress =
@@ -139,11 +139,11 @@ impl<'a> Lint<'a, '_> {
         let policies = self.manifests.of_kind("NetworkPolicy").filter(is_about);
         let rules: Vec<&Value> = policies.flat_map(|policy| list(&policy.object["spec"], "ingress")).collect();
         let Some(port) = pods.port(port) else { return false };
-        // Policies mostly do not apply to pods in the network of their node.
+        // Policies usually do not apply to `hostNetwork` pods.
         pods.spec["hostNetwork"] != true && !rules.is_empty() && !rules.iter().any(|rule| admits(rule, pods, port))
     }
 
-    /// Whether a selector means no pods for certain, and none that an operator makes.
+    /// Whether a selector certainly matches no pods, including pods that an operator creates.
     pub(super) fn selects_nothing(&self, namespace: &str, selector: &Value) -> bool {
         self.is_all_of(namespace)
             && self.selected(namespace, selector).is_empty()
@@ -152,7 +152,7 @@ impl<'a> Lint<'a, '_> {
             && !self.is_set_by_pods(namespace, selector)
     }
 
-    /// Whether a selector means pods that may change their own labels, as those of Vault do, by labels that no pod has from the start.
+    /// Whether a selector uses labels that no pod starts with, for pods that may relabel themselves, as Vault's do.
     fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
         let mut others = selector.clone();
         if let Some(labels) = others["matchLabels"].as_object_mut() {
@@ -176,7 +176,7 @@ impl<'a> Lint<'a, '_> {
         })
     }
 
-    /// Whether a selector means servers of a database by their role, with which Patroni labels their pods while they run.
+    /// Whether a selector matches database servers by the role label that Patroni sets at run time.
     fn is_of_role(&self, namespace: &str, selector: &Value) -> bool {
         const ROLES: [&str; 4] = ["leader", "master", "primary", "replica"];
         let mut others = selector.clone();
@@ -189,7 +189,7 @@ impl<'a> Lint<'a, '_> {
         is_role && self.selected(namespace, &others).iter().any(is_labelled)
     }
 
-    /// Whether a selector asks for labels that operators give to their pods: those of a domain that no pod of the manifests has labels of.
+    /// Whether a selector uses labels that operators set: those of a domain that no pod in the manifests uses.
     fn is_of_operators(&self, selector: &Value) -> bool {
         const COMMON: &str = "app.kubernetes.io";
         const OTHERS: [&str; 5] =
@@ -206,20 +206,20 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether a selector tells pods apart: others than those of the manifests may live in their namespace.
+/// Whether a selector is non-empty. An empty one may also match pods that are not in the manifests.
 fn is_specific(selector: &Value) -> bool {
     !selects(selector, &BTreeMap::new())
 }
 
 /// Names of ports in a rule that none of these pods has.
 fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
-    let is_added = |name: &str| OF_ADDED_CONTAINERS.iter().any(|added| name.starts_with(added));
+    let is_added = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|added| name.starts_with(added));
     let unknown =
         list(rule, "ports").map(|port| &port["port"]).filter(|port| pods.iter().all(|it| it.port(port).is_none()));
     unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
 }
 
-/// Whether a rule lets somebody in to pods on a port.
+/// Whether a rule allows any ingress to the pods on a port.
 fn admits(rule: &Value, pods: &Pods<'_>, number: u64) -> bool {
     let ports: Vec<&Value> = list(rule, "ports").collect();
     let is_it = |port: &&Value| {

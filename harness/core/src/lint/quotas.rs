@@ -1,4 +1,5 @@
-//! What quotas and limit ranges refuse: containers that say nothing of what is counted, and pods that want more than there is.
+//! Pods that ResourceQuotas and LimitRanges reject: containers that omit a counted resource, and pods that exceed a
+//! limit.
 
 use super::{Lint, MistakeKind, Problem};
 use crate::conformance::quantity;
@@ -11,7 +12,7 @@ use serde_json::Value;
 const ROUNDING: f64 = 1.000_001;
 
 impl<'a> Lint<'a, '_> {
-    /// Where a quota counts something, containers that say nothing of it are refused, and pods for which it has no room.
+    /// Containers that omit a resource that a quota counts, and pods that exceed the quota.
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let (namespace, spec) = (quota.namespace(), &quota.object["spec"]);
         let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
@@ -46,10 +47,10 @@ impl<'a> Lint<'a, '_> {
         hard().map(|(counted, _)| counted).filter_map(lacking).chain(exceeded).collect()
     }
 
-    /// How much of what a quota counts the pods of a namespace want that are meant to stay.
+    /// The total of a counted resource that the long-running pods of a namespace need.
     fn wanted(&self, namespace: &str, counted: &str) -> Option<f64> {
         let workloads = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && it.is_serving());
-        // Of a DaemonSet there is a pod on each node, however many there are.
+        // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
         let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
         let of_pod = |workload: &Workload<'a>| match (of, resource) {
@@ -60,7 +61,7 @@ impl<'a> Lint<'a, '_> {
         workloads.map(|workload| Some(of_pod(workload)? * workload.initial_replicas() as f64)).sum()
     }
 
-    /// Containers that want more than their namespace lets one have.
+    /// Containers whose limits exceed the maximum of a LimitRange.
     pub(super) fn limits(&self, limits: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let most = |resource: &str| {
             let mut ranges = list(&limits.object["spec"], "limits").filter(|range| range["type"] == "Container");
@@ -86,7 +87,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// In cores, bytes or pieces.
+/// Parses a quantity into cores, bytes or a count.
 pub(crate) fn amount(value: &Value) -> Option<f64> {
     value.as_str().map_or_else(|| value.as_f64(), quantity::parse)
 }
@@ -95,7 +96,7 @@ fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// What a container states of a resource. Without a request, the limit is taken for it.
+/// A container's request or limit for a resource. A missing request defaults to the limit.
 fn stated(container: &Value, of: &str, resource: &str) -> Option<f64> {
     let amounts = &container["resources"];
     amount(&amounts[of][resource]).or_else(|| amount(&amounts["limits"][resource]).filter(|_| of == "requests"))

@@ -1,12 +1,12 @@
-//! Schedules of CronJobs on which nothing ever runs.
+//! CronJob schedules that never fire.
 
 /// Days that the months have, counted from January; February in a leap year.
 const DAYS: [u32; 12] = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 const NAMES: [&str; 12] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/// Whether none of its months has any of its days, such as 30 February. Where a day of the week is named too, one of both is
-/// enough. What is no schedule, the API refuses.
+/// Whether the schedule names only impossible dates, such as 30 February. If it also names a day of the week, either
+/// may match. Invalid schedules are left to the API.
 pub fn never_occurs(schedule: &str) -> bool {
     let fields: Vec<&str> = schedule.split_whitespace().filter(|field| !field.contains('=')).collect();
     let [_, _, days, months, "*" | "?"] = fields[..] else { return false };
@@ -19,7 +19,7 @@ pub fn never_occurs(schedule: &str) -> bool {
     first_day.zip(longest).is_some_and(|(first, longest)| first > longest)
 }
 
-/// The first and the last of `5`, `5-7` or `5-7/2`; nothing for all.
+/// The first and last value of `5`, `5-7` or `5-7/2`; `None` for a wildcard.
 fn bounds(part: &str, number: impl Fn(&str) -> Option<u32>) -> Option<(u32, u32)> {
     let (range, step) = part.split_once('/').map_or((part, None), |(range, step)| (range, Some(step)));
     let (from, to) = range.split_once('-').map_or((range, None), |(from, to)| (from, Some(to)));
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_that_no_month_has_never_come() {
+    fn impossible_dates_never_occur() {
         for schedule in ["0 0 30 2 *", "0 0 31 FEB,APR *", "0 0 31 4 ?", "TZ=UTC 0 0 30,31 2 *", "0 0 30-31 2 *"] {
             assert!(never_occurs(schedule), "{schedule}");
         }

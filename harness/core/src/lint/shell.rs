@@ -1,18 +1,18 @@
-//! As much of the language of a shell as shows which loops a script certainly comes to. Where a script goes on in a way that is not
-//! understood, nothing more is said of it.
+//! A minimal shell parser that finds the loops that a script always reaches. It stops at the first construct that it
+//! does not understand.
 
 use std::iter::Peekable;
 use std::str::Chars;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Token {
-    /// Without its quotes; `$` stands for what only a run fills in. Redirections are words, too.
+    /// A word without its quotes; `$` stands for a value known only at run time. Redirections are words, too.
     Word(String),
     /// A semicolon or the end of a line.
     End,
     /// `&&`, `||` or a pipe.
     Joint,
-    /// What stands before it runs in the background.
+    /// `&`: the preceding command runs in the background.
     Background,
     /// A parenthesis, the end of a branch of `case`, or something that is not understood.
     Bracket,
@@ -26,7 +26,7 @@ const RESERVED: [&str; 18] = [
     "}", "function", "coproc",
 ];
 
-/// A script up to where it is not understood.
+/// Tokenizes a script up to the first unsupported construct.
 pub fn tokens(script: &str) -> Vec<Token> {
     let script = script.replace("\\\n", " ");
     let (mut rest, mut tokens): (_, Vec<Token>) = (script.chars().peekable(), Vec::new());
@@ -67,7 +67,7 @@ fn operator(first: char, rest: &mut Peekable<Chars<'_>>) -> Token {
     }
 }
 
-/// `None` where a quote does not end, or a text follows that is no part of the script.
+/// Reads a word. `None` for an unterminated quote or a here-document.
 fn word(rest: &mut Peekable<Chars<'_>>) -> Option<String> {
     let mut word = String::new();
     while let Some(next) = rest.peek().copied() {
@@ -116,7 +116,7 @@ fn push(next: char, rest: &mut Peekable<Chars<'_>>, word: &mut String) -> Option
     Some(())
 }
 
-/// The commands that have to succeed before a script goes on: conditions of loops that it comes to whatever happens.
+/// The commands that must succeed before a script continues: the conditions of loops that it always reaches.
 pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
     let (mut rest, mut found) = (tokens, Vec::new());
     loop {
@@ -136,7 +136,7 @@ pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
     }
 }
 
-/// What follows a command, from its end on.
+/// The tokens from the end of the first command onwards.
 fn after_command(tokens: &[Token]) -> Option<&[Token]> {
     let end = tokens.iter().position(|token| matches!(token, End | Background | Bracket)).unwrap_or(tokens.len());
     Some(&tokens[end..]).filter(|after| after.first() != Some(&Bracket))
@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_script_waits_in_loops_that_it_certainly_comes_to() {
+    fn only_loops_that_are_always_reached_count() {
         for (script, expected) in [
             ("until a b; do sleep 1; done", vec!["a b"]),
             (

@@ -1,4 +1,4 @@
-//! Volumes that pods cannot have as they ask for them.
+//! Volumes that pods cannot mount as requested.
 
 use super::{Lint, MistakeKind, Problem};
 use crate::expectation::{Expectation, STARTS};
@@ -9,8 +9,8 @@ use serde_json::Value;
 const HOST: &str = "kubernetes.io/hostname";
 
 impl<'a> Lint<'a, '_> {
-    /// Replicas that have to run on different nodes, and share a volume that one node at a time can have. Where they may share a node,
-    /// it depends on the cluster whether they start.
+    /// Replicas that must run on different nodes but share a single-node volume. If they may share a node, whether they
+    /// start depends on the cluster.
     pub(super) fn shared_claim(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
         if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
             return None;
@@ -26,7 +26,7 @@ impl<'a> Lint<'a, '_> {
         Some((STARTS, Problem::new(name, MistakeKind::SharedClaim { claim: name.to_owned() })))
     }
 
-    /// Files of ConfigMaps that these do not have: in their place pods find empty directories.
+    /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
     pub(super) fn sub_paths(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
         let missing = |mount: &Value| {
             let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
@@ -34,7 +34,7 @@ impl<'a> Lint<'a, '_> {
             let name = source["name"].as_str().filter(|_| source["optional"] != true)?;
             let mut maps = self.manifests.of_kind("ConfigMap");
             let map = maps.find(|map| (map.namespace(), map.name()) == (workload.namespace, name))?;
-            // Somebody else fills one that has nothing.
+            // An empty ConfigMap is filled in elsewhere.
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
                 return None;
             }
@@ -66,7 +66,8 @@ fn must_spread(workload: &Workload<'_>) -> bool {
             .any(|spread| spread["topologyKey"] == HOST && is_strict(spread) && is_own(&spread["labelSelector"]))
 }
 
-/// Of a claim. Volumes that somebody has made beforehand may be directories of the network, which all nodes can have.
+/// Whether a claim can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
+/// nodes can mount.
 fn is_for_one_node(claim: &Value) -> bool {
     let is_made_for_it =
         claim["volumeName"].is_null() && claim["selector"].is_null() && claim["storageClassName"] != "";
@@ -93,7 +94,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_claim_is_for_one_node_where_a_disk_is_made_for_it() {
+    fn dynamically_provisioned_read_write_once_claims_are_single_node() {
         for (claim, expected) in [
             (json!({"accessModes": ["ReadWriteOnce"]}), true),
             (json!({"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}), true),
@@ -108,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_there_where_a_file_or_its_directory_has_that_name() {
+    fn sub_path_matches_a_file_or_its_directory() {
         let map = json!({"data": {"app.yaml": ""}, "binaryData": {"logo": ""}});
         let items = json!({"items": [{"key": "app.yaml", "path": "conf/app.toml"}]});
         for (source, path, expected) in [

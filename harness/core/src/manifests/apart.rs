@@ -1,4 +1,5 @@
-//! How many nodes a deployment needs: pods of a workload may insist on not sharing one, or ask for more than a few have.
+//! How many nodes a deployment needs: a workload's pods may require separate nodes, or more resources than a few nodes
+//! have.
 
 use super::room;
 use super::workload::{Workload, selects};
@@ -6,13 +7,13 @@ use super::{Manifest, Manifests, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// So many nodes are enough for most deployments, and a quorum of three can lose one.
+/// Enough nodes for most deployments, and a quorum of three can lose one.
 pub const LEAST: u64 = 3;
 
-/// More than that is somebody's whole cluster.
+/// Upper bound: anything larger is the size of a whole production cluster.
 const MOST: u64 = 16;
 
-/// Nodes on which all pods find a place, also while one of them is drained.
+/// The number of nodes on which all pods can be scheduled, even while one node is drained.
 pub fn nodes_needed(objects: &[Value]) -> u8 {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -22,21 +23,21 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
     for (workload, port) in stay().flat_map(|workload| host_ports(workload).map(move |port| (workload, port))) {
         *by_port.entry(port).or_default() += workload.initial_replicas();
     }
-    let apart = stay().filter(|workload| keeps_apart(workload)).map(Workload::initial_replicas);
-    // What fits on the usual nodes is tried there, also where a drain then finds no room.
+    let apart = stay().filter(|workload| requires_separate_nodes(workload)).map(Workload::initial_replicas);
+    // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
     let filled = Some(room::nodes_filled(stay())).filter(|filled| *filled > LEAST);
     let most = apart.chain(by_port.into_values()).chain(filled).max().unwrap_or_default();
     u8::try_from((most + 1).clamp(LEAST, MOST)).unwrap_or(u8::MAX)
 }
 
-/// Ports of the node that each of its pods takes, so that no other pod with one of them has a place there.
+/// The host ports of a workload's pods. Two pods with the same host port cannot share a node.
 fn host_ports<'a>(workload: &Workload<'a>) -> impl Iterator<Item = u64> + use<'a> {
     let key = if workload.spec()["hostNetwork"] == true { "containerPort" } else { "hostPort" };
     workload.containers().flat_map(|container| list(container, "ports")).filter_map(move |port| port[key].as_u64())
 }
 
-/// Whether no two of its pods may be on one node. On clusters that are made for a run, each node is a zone.
-fn keeps_apart(workload: &Workload<'_>) -> bool {
+/// Whether no two of a workload's pods may share a node. On clusters created for a run, each node is a zone.
+fn requires_separate_nodes(workload: &Workload<'_>) -> bool {
     let rules = &workload.spec()["affinity"]["podAntiAffinity"];
     list(rules, "requiredDuringSchedulingIgnoredDuringExecution").any(|rule| {
         let topology = rule["topologyKey"].as_str().unwrap_or_default();
@@ -51,7 +52,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn every_pod_that_wants_a_node_for_itself_gets_one_and_one_may_be_drained() {
+    fn anti_affinity_needs_one_node_per_pod_plus_a_spare() {
         let set = |replicas: u32, app: &str, key: &str| {
             let rule = json!({"topologyKey": key, "labelSelector": {"matchLabels": {"app": app}}});
             let affinity = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [rule]}});
@@ -72,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_with_the_same_port_of_the_node_do_not_share_one() {
+    fn pods_with_the_same_host_port_need_separate_nodes() {
         let of = |name: &str, kind: &str, replicas: u32, port: Value| {
             let spec = json!({"hostNetwork": port.get("hostPort").is_none(), "containers": [{"ports": [port]}]});
             let template = json!({"metadata": {"labels": {"app": name}}, "spec": spec});
@@ -88,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_that_the_usual_nodes_have_no_room_for_get_more() {
+    fn large_requests_need_more_nodes() {
         for (replicas, cpu, nodes) in [(6, "3", 3), (12, "3", 7), (100, "10m", 3), (12, "32", 3)] {
             let spec = serde_json::json!({"containers": [{"resources": {"requests": {"cpu": cpu}}}]});
             let template = serde_json::json!({"metadata": {"labels": {"app": "web"}}, "spec": spec});

@@ -1,4 +1,4 @@
-//! What decides how many pods a workload has: a HorizontalPodAutoscaler, or a ScaledObject, of which KEDA makes one.
+//! Autoscalers of workloads: a HorizontalPodAutoscaler, or a ScaledObject, from which KEDA creates one.
 
 use super::{Manifest, is_of_kubernetes, list};
 use crate::lint::MistakeKind;
@@ -8,7 +8,7 @@ use std::borrow::Cow;
 /// The API group of KEDA.
 pub const KEDA: &str = "keda.sh";
 
-/// What an autoscaler is to do, in the words of a HorizontalPodAutoscaler. Nothing for other kinds.
+/// An autoscaler's settings as a HorizontalPodAutoscaler spec. `None` for other kinds.
 pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     let spec = &manifest.object["spec"];
     match manifest.kind() {
@@ -18,8 +18,8 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     }
 }
 
-/// Why no such kind as it is to scale exists: its `apiVersion` is of another group of Kubernetes, mostly of one that had the kind once.
-/// Without a group the API refuses it, and what other groups define may have the same name.
+/// Detects a scale target whose `apiVersion` names the wrong Kubernetes group, usually one that used to have the kind.
+/// A missing group is rejected by the API, and third-party groups may define a kind of the same name.
 pub fn unknown_target(scaling: &Value) -> Option<MistakeKind> {
     const GROUP: &str = "apps";
     let target = &scaling["scaleTargetRef"];
@@ -30,7 +30,8 @@ pub fn unknown_target(scaling: &Value) -> Option<MistakeKind> {
     is_unknown.then(|| MistakeKind::MissingKind { api_version: version.to_owned(), name: kind.to_owned() })
 }
 
-/// As KEDA translates it, but for `minReplicas`: here it is what KEDA leaves while no trigger is active, which may be none.
+/// Translates a ScaledObject as KEDA does, except that `minReplicas` is the count while no trigger is active, which may
+/// be zero.
 fn of_scaled_object(spec: &Value) -> Value {
     let target = &spec["scaleTargetRef"];
     let least = spec["idleReplicaCount"].as_u64().or_else(|| spec["minReplicaCount"].as_u64()).unwrap_or(0);
@@ -47,7 +48,7 @@ fn of_scaled_object(spec: &Value) -> Value {
     })
 }
 
-/// The use of CPU or memory that a trigger aims at. All other types ask something outside of the pods.
+/// A trigger's CPU or memory target. All other trigger types are external metrics.
 fn metric(trigger: &Value) -> Value {
     let metadata = &trigger["metadata"];
     let source = match trigger["type"].as_str() {
@@ -55,7 +56,7 @@ fn metric(trigger: &Value) -> Value {
         Some("cpu" | "memory") => "containerResource",
         _ => return json!({"external": {}}),
     };
-    // Before KEDA 2.18 the metadata could say it, too.
+    // Before KEDA 2.18 the type could also be set in the metadata.
     let kind = trigger["metricType"].as_str().or_else(|| metadata["type"].as_str());
     let percent = metadata["value"].as_str().filter(|_| kind == Some("Utilization"));
     let percent = percent.and_then(|value| value.parse::<u64>().ok());

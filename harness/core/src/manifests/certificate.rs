@@ -1,42 +1,43 @@
-//! Certificates that clients from outside are shown: what they have to be, and which Secrets the manifests name for them.
+//! Server certificates presented to external clients: the requirements, and the Secrets that the manifests name for
+//! them.
 
 use super::list;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// What a server has to show to clients that speak TLS.
+/// The certificate that a server must present to TLS clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ServerCertificate {
-    /// Any: clients inside a cluster are told whom to trust, and what they are told is not known.
+    /// Any certificate: in-cluster clients have their own trust configuration, which is unknown.
     #[default]
     Any,
-    /// One that is for the host, and valid now.
+    /// A certificate that matches the host and is currently valid.
     ForHost,
-    /// The same, and one of these, in PEM. Where there are none, no certificate is right.
+    /// Like `ForHost`, and also one of these PEM certificates. An empty list accepts none.
     OneOf(Vec<String>),
 }
 
-/// The names of the Secrets that an Ingress has for a host. Without any, its controller shows a certificate of its own.
+/// The names of an Ingress's TLS Secrets for a host. Without any, the controller presents its default certificate.
 pub fn secrets_of_ingress<'a>(ingress: &'a Value, host: &str) -> Vec<&'a str> {
     let entries = || list(&ingress["spec"], "tls");
     let names_it = |entry: &&Value| list(entry, "hosts").filter_map(Value::as_str).any(|name| covers(name, host));
     let own: Vec<&Value> = entries().filter(names_it).collect();
-    // An entry without hosts is for those that no other names.
+    // An entry without hosts applies to hosts that no other entry names.
     let others = || entries().filter(|entry| list(entry, "hosts").next().is_none()).collect();
     let entries = if own.is_empty() { others() } else { own };
     let names = entries.into_iter().filter_map(|entry| entry["secretName"].as_str());
     names.filter(|name| !name.is_empty()).collect()
 }
 
-/// Whether a host is meant, by its name or by `*` in place of its first part or parts.
+/// Whether a pattern matches a host, exactly or with `*` in place of its leading labels.
 pub fn covers(pattern: &str, host: &str) -> bool {
     let (pattern, host) = (pattern.to_ascii_lowercase(), host.to_ascii_lowercase());
     pattern.strip_prefix('*').map_or(pattern == host, |end| host.ends_with(end))
 }
 
-/// The certificate of the server in the file of a Secret: the first. Nothing else of the file is taken, since some have the key in it,
-/// too.
+/// The server certificate in a Secret's PEM file: the first one. The rest is dropped, since some files also contain the
+/// key.
 pub fn first_in(pem: &str) -> Option<String> {
     const END: &str = "-----END CERTIFICATE-----";
     let begin = pem.find("-----BEGIN CERTIFICATE-----")?;

@@ -11,7 +11,7 @@ use serde_json::Value;
 /// The sum of all pools.
 ///
 /// # Errors
-/// The manifests lack a workload, or a variable that says how large a pool is.
+/// The manifests lack a workload, or the variable that sets a pool's size.
 pub fn needed(objects: &[Value], deployment: Deployment<'_>, connections: &Connections) -> Result<u32, MistakeKind> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -51,7 +51,7 @@ fn pods_at_most(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u32 {
         return replicas;
     }
     let surge = &strategy["rollingUpdate"]["maxSurge"];
-    // A quarter is the default, and what is not whole is rounded up.
+    // The default is 25%, and fractions are rounded up.
     let percent = surge.as_str().unwrap_or("25%").trim_end_matches('%').parse::<u32>().unwrap_or(25);
     let more = surge.as_u64().and_then(|more| u32::try_from(more).ok());
     replicas.saturating_add(more.unwrap_or_else(|| replicas.saturating_mul(percent).div_ceil(100)))
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_are_counted_at_the_most_that_there_can_be() {
+    fn pod_count_includes_max_replicas_and_surge() {
         let container = json!({"name": "api"});
         for (strategy, most, pods) in [
             (json!(null), 8, 10),

@@ -1,4 +1,4 @@
-//! Services as clients see them: where each is reached, and who answers.
+//! Services as clients see them: their URLs and the pods behind them.
 
 use super::certificate::ServerCertificate;
 use super::workload::Workload;
@@ -11,29 +11,30 @@ use std::net::Ipv4Addr;
 /// A Service with pods behind it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Endpoint {
-    /// Unique in the deployment: that of the Service, with its namespace where another has the same, or what a contract calls it.
+    /// Unique in the deployment: the Service's name, with its namespace if ambiguous, or the name from a contract.
     pub name: String,
     pub service: String,
     pub namespace: String,
-    /// `http://…`, `https://…` or `grpc://…` where its pods are probed so on the same port, else `tcp://…`; or what a contract says.
+    /// `http://…`, `https://…` or `grpc://…` if the pods are probed that way on the same port, else `tcp://…`; or the
+    /// contract's URL.
     pub url: String,
-    /// Where its host is reached, where that is neither a Service nor known to DNS alone.
+    /// The address of the host, if it is not a Service and cannot be resolved through DNS alone.
     pub address: Option<String>,
-    /// What it has to show where its URL is one of TLS.
+    /// The certificate required if the URL uses TLS.
     pub certificate: ServerCertificate,
-    /// Why the controller that looks after its host does not serve it, in the controller's words.
+    /// The controller's reason for not serving the host.
     pub denied: Option<String>,
-    /// The HTTP status of a good answer.
+    /// The expected HTTP status.
     pub expect: Option<u16>,
     /// Which token of the contract clients send along.
     pub token: Option<String>,
-    /// Whether a contract says what is asked, and not a probe: a program that tells of an error has failed then.
+    /// Whether the request comes from a contract rather than a probe. If so, an error response counts as a failure.
     pub is_from_contract: bool,
-    /// How many requests clients send, where a contract says so.
+    /// The request rate, if a contract sets one.
     pub requests_per_second: Option<u32>,
     /// Labels of the pods that answer.
     pub labels: BTreeMap<String, String>,
-    /// How many of them there are.
+    /// The number of those pods.
     pub replicas: u64,
 }
 
@@ -55,8 +56,8 @@ impl Endpoint {
         })
     }
 
-    /// Whether clients reach it from outside, by the host of an Ingress or a Gateway, and neither by the name of the Service nor by the
-    /// address of a pod.
+    /// Whether clients reach the endpoint from outside, by an Ingress or Gateway host, rather than by Service name or
+    /// pod address.
     pub fn is_outside(&self) -> bool {
         let (host, inside) = (self.host(), format!("{}.{}", self.service, self.namespace));
         let is_service = host == self.service || host == inside || host.starts_with(&format!("{inside}."));
@@ -64,7 +65,7 @@ impl Endpoint {
     }
 }
 
-/// These endpoints as a contract wants them to be asked.
+/// Applies a contract's request settings to these endpoints.
 pub fn asked<'a>(mut endpoints: Vec<Endpoint>, objectives: impl IntoIterator<Item = &'a Serving>) -> Vec<Endpoint> {
     for objective in objectives {
         let is_it = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
@@ -96,7 +97,7 @@ pub struct Members {
     pub port: Value,
 }
 
-/// The headless Services of these objects whose pods stay, with a TCP port that the containers of these list or that is probed.
+/// The headless Services of long-running pods that have a TCP port that the containers declare or that is probed.
 pub fn headless(objects: &[Value]) -> Vec<Members> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -121,8 +122,8 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
     found.collect()
 }
 
-/// Everything that the Services of these endpoints send to, on the ports that clients ask: one pod of many that does not listen
-/// fails too few requests to be told from noise.
+/// All pods behind these endpoints' Services, on the ports that clients use: one pod of many that does not listen fails
+/// too few requests to stand out from noise.
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
     for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside()) {
@@ -141,14 +142,14 @@ pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
             labels: labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect(),
             port: target_port(port).clone(),
         });
-        // The same Service may be asked in several ways.
+        // Several endpoints may use the same Service.
         found.extend(members.filter(|members| !members.labels.is_empty() && !found.contains(members)));
     }
     found
 }
 
-/// A port for each Service of these objects that sends to pods which stay: the one that its pods are probed on, or the first.
-/// [`headless`] Services are left out: they have no address.
+/// One endpoint for each Service with long-running pods, on the probed port or else the first. [`headless`] Services
+/// are omitted: they have no address.
 pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -183,7 +184,7 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
 
 /// The other TCP ports of the Services of these endpoints: each has to accept connections, too.
 pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint> {
-    /// They are only looked at, and some Services have a dozen.
+    /// Low, because these ports only get a connection check and some Services have a dozen.
     const REQUESTS_PER_SECOND: u32 = 5;
     let of = |service: &Value| {
         let metadata = &service["metadata"];
@@ -268,7 +269,7 @@ spec:
 "#;
 
     #[test]
-    fn a_service_is_asked_as_its_pods_are_probed() {
+    fn endpoint_url_follows_the_probe() {
         let found = endpoints(&crate::yaml::parse_all("m", SHOP).unwrap());
         let found: Vec<(&str, &str, u64)> = found.iter().map(|e| (&*e.name, &*e.url, e.replicas)).collect();
         assert_eq!(
@@ -282,7 +283,7 @@ spec:
     }
 
     #[test]
-    fn a_service_whose_pods_are_probed_over_tls_is_asked_over_tls() {
+    fn https_probe_gives_an_https_endpoint() {
         let text = SHOP.replace("{path: /health, port: http}", "{path: /health, port: http, scheme: HTTPS}");
         let found = endpoints(&crate::yaml::parse_all("m", &text).unwrap());
         assert_eq!(found[0].url, "https://web.shop.svc:80/health");
@@ -297,7 +298,7 @@ spec:
     }
 
     #[test]
-    fn pods_of_headless_services_are_reached_on_a_port_that_they_are_known_to_have() {
+    fn headless_members_use_a_declared_port() {
         let found = |port: &str| {
             let text = SHOP.replace("ports: [{port: 5432}]", &format!("ports: [{{port: {port}}}]"));
             let found = headless(&crate::yaml::parse_all("m", &text).unwrap());
@@ -308,7 +309,7 @@ spec:
     }
 
     #[test]
-    fn pods_behind_a_service_are_reached_where_it_sends_to() {
+    fn members_use_the_target_port() {
         let objects: Vec<Value> = crate::yaml::parse_all("m", SHOP).unwrap();
         let mut endpoints = endpoints(&objects);
         endpoints.push(Endpoint { name: "cart".to_owned(), ..endpoints[0].clone() });
@@ -331,7 +332,7 @@ spec:
     }
 
     #[test]
-    fn a_contract_says_what_else_is_asked() {
+    fn a_contract_overrides_and_adds_endpoints() {
         let objectives = "
 - {name: db, unavailableAtMost: 2s}
 - {name: web, url: 'http://web.shop.svc/cart', expect: 200, errorsAtMost: 0.2%}

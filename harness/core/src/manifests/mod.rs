@@ -1,5 +1,5 @@
-//! What manifests say: objects with the files that they come from, the Services in front of workloads, the connections
-//! that these keep, and the nodes that they need.
+//! Analysis of manifests: objects with their source files, the Services in front of workloads, their database
+//! connections, and the nodes that they need.
 
 pub mod apart;
 pub mod autoscaler;
@@ -18,7 +18,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use workload::Workload;
 
-/// An object and the file that it comes from, as people find it.
+/// An object and its source file, as shown to users.
 #[derive(Debug, Clone)]
 pub struct Manifest {
     pub object: Value,
@@ -26,7 +26,7 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// Rendered objects, of which nobody knows the files.
+    /// Wraps rendered objects, whose source files are unknown.
     pub fn rendered(objects: &[Value]) -> Vec<Self> {
         objects.iter().map(|object| Self { object: object.clone(), file: String::new() }).collect()
     }
@@ -39,7 +39,7 @@ impl Manifest {
         self.stated_namespace().unwrap_or("default")
     }
 
-    /// The namespace that it says itself.
+    /// The namespace set in the manifest, if any.
     pub fn stated_namespace(&self) -> Option<&str> {
         self.object["metadata"]["namespace"].as_str().filter(|namespace| !namespace.is_empty())
     }
@@ -48,13 +48,13 @@ impl Manifest {
         self.object["kind"].as_str().unwrap_or_default()
     }
 
-    /// The API group; nothing for the core.
+    /// The API group; empty for the core group.
     pub fn group(&self) -> &str {
         let version = self.object["apiVersion"].as_str().unwrap_or_default();
         version.split_once('/').map_or("", |(group, _)| group)
     }
 
-    /// Where a person finds it.
+    /// The object's kind, name and file, for messages.
     pub fn origin(&self) -> String {
         let name = if self.name().is_empty() { "without a name" } else { self.name() };
         format!("{} {name} in {}", self.kind(), self.file)
@@ -64,8 +64,8 @@ impl Manifest {
 /// Namespaces that every cluster has.
 pub const EVERYWHERE: [&str; 4] = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
-/// Namespaces of what clusters mostly have for all who live there.
-const ELSEWHERE: [&str; 17] = [
+/// Namespaces of common shared cluster add-ons.
+const ADD_ON_NAMESPACES: [&str; 17] = [
     "argocd",
     "cert-manager",
     "external-secrets",
@@ -85,7 +85,7 @@ const ELSEWHERE: [&str; 17] = [
     "velero",
 ];
 
-/// API groups of Kubernetes itself, those that it once had included.
+/// Built-in Kubernetes API groups, including removed ones.
 const OWN_GROUPS: [&str; 24] = [
     "",
     "admissionregistration.k8s.io",
@@ -119,13 +119,13 @@ pub fn is_of_kubernetes(group: &str) -> bool {
 }
 
 pub struct Manifests<'a> {
-    /// Those that have a name.
+    /// Objects that have a name.
     pub all: Vec<&'a Manifest>,
-    /// Those that no overlay can apply, since they have none.
+    /// Objects without a name, which no overlay can apply.
     pub nameless: Vec<&'a Manifest>,
-    /// Names are taken once: of several workloads the first one has it.
+    /// Workloads with unique names: of several with the same name, the first is kept.
     pub workloads: Vec<Workload<'a>>,
-    /// Those whose name is taken or that Kubernetes would refuse, or whose pods nothing tells apart.
+    /// Workloads with a duplicate or invalid name, or without pod labels, each with the reason.
     pub unusable: Vec<(Workload<'a>, String)>,
 }
 
@@ -144,27 +144,27 @@ impl<'a> Manifests<'a> {
         manifests
     }
 
-    /// The same where KEDA runs, whose ScaledObjects scale workloads, too. A run leaves them out where nothing defines them, and the
-    /// replicas that it waits for are those without them.
+    /// A copy in which KEDA's ScaledObjects also scale workloads. A run omits ScaledObjects if their kind is not
+    /// defined, and waits for the replica counts without them.
     pub fn scaled_by_keda(&self) -> Self {
         let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.all.iter().copied()));
         let (all, nameless, unusable) = (self.all.clone(), self.nameless.clone(), self.unusable.clone());
         Self { workloads: scaled.collect(), all, nameless, unusable }
     }
 
-    /// Why a contract cannot speak of a workload.
+    /// Why a contract cannot refer to a workload.
     fn obstacle(&self, workload: &Workload<'a>) -> Option<String> {
         if let Some(other) = self.workloads.iter().find(|other| other.name == workload.name) {
             return Some(format!("{} has this name already", other.manifest.origin()));
         }
-        let refused = |what: &str, name: &str| format!("Kubernetes takes no {what} that is called {name:?}");
+        let refused = |what: &str, name: &str| format!("{name:?} is not a valid {what} name in Kubernetes");
         if !dns::is_subdomain(workload.name) {
             return Some(refused("workload", workload.name));
         }
         if !dns::is_label(workload.namespace) {
             return Some(refused("namespace", workload.namespace));
         }
-        workload.labels().is_empty().then(|| "its pods carry no labels, by which they could be told".to_owned())
+        workload.labels().is_empty().then(|| "its pods have no labels to select them by".to_owned())
     }
 
     pub fn of_kind(&self, kind: &str) -> impl Iterator<Item = &'a Manifest> {
@@ -188,23 +188,24 @@ impl<'a> Manifests<'a> {
         self.of_kind(kind).any(|manifest| manifest.namespace() == namespace && manifest.name() == name)
     }
 
-    /// The workloads in a namespace whose pods a selector means.
+    /// The workloads in a namespace whose pods a selector matches.
     pub fn selected(&self, namespace: &str, selector: &Value) -> impl Iterator<Item = &Workload<'a>> {
         self.workloads.iter().filter(move |w| w.namespace == namespace && w.is_selected(selector))
     }
 
-    /// Namespaces of the system: those that it makes, where pods of it live, and others that nobody is known to have.
+    /// The system's namespaces: those that it creates, those that hold its pods, and any others that are not well-known
+    /// shared ones.
     pub fn namespaces(&self) -> BTreeSet<&'a str> {
         let declared = self.of_kind("Namespace").map(Manifest::name);
         let has_pods = |it: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&it.kind());
         let pods = self.all.iter().filter(has_pods).map(|manifest| manifest.namespace());
         let own = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
         let stated = self.all.iter().filter_map(|manifest| manifest.stated_namespace());
-        let known = |name: &str| EVERYWHERE.contains(&name) || ELSEWHERE.contains(&name);
+        let known = |name: &str| EVERYWHERE.contains(&name) || ADD_ON_NAMESPACES.contains(&name);
         own.chain(stated.filter(|name| !known(name))).filter(|name| dns::is_label(name)).collect()
     }
 
-    /// Namespaces that look like somebody else's, with an object for each.
+    /// Namespaces that appear to be externally owned, with one object for each.
     pub fn foreign_namespaces(&self) -> BTreeMap<&'a str, &'a Manifest> {
         let own = self.namespaces();
         let stated = self.all.iter().rev().filter_map(|manifest| Some((manifest.stated_namespace()?, *manifest)));
@@ -224,7 +225,7 @@ impl<'a> Manifests<'a> {
         })
     }
 
-    /// Ports that Services send to.
+    /// The target ports of a workload's Services.
     pub fn sent_ports(&self, workload: &Workload<'a>) -> Vec<u16> {
         let sent = self
             .services(workload)
@@ -232,8 +233,8 @@ impl<'a> Manifests<'a> {
         sent.filter_map(|port| workload.port(port)).collect()
     }
 
-    /// Every port that pods of a workload are known to answer on: as containers list them, as they are probed, and as
-    /// Services send to them. A container need not list its ports.
+    /// Every port that a workload's pods are known to serve: declared by containers, probed, or targeted by Services. A
+    /// container need not declare its ports.
     pub fn ports(&self, workload: &Workload<'a>) -> Vec<(String, u16)> {
         let mut ports = workload.listed_ports();
         for port in workload.probed_ports().chain(self.sent_ports(workload)) {
@@ -245,7 +246,7 @@ impl<'a> Manifests<'a> {
     }
 }
 
-/// A Service's port is its target's where nobody says otherwise.
+/// A Service port's `targetPort`, which defaults to its `port`.
 pub fn target_port(port: &Value) -> &Value {
     if port["targetPort"].is_null() { &port["port"] } else { &port["targetPort"] }
 }
@@ -263,7 +264,7 @@ pub fn image_name(image: &str) -> &str {
     }
 }
 
-/// A list in an object; nothing where there is none.
+/// The items of a list field; empty if the field is absent.
 pub fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()
 }

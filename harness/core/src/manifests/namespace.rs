@@ -1,10 +1,10 @@
-//! The namespace of objects that name none, as `kubectl apply --namespace` and `helm install --namespace` have it.
+//! Default namespace for objects that specify none, as with `kubectl apply --namespace` and `helm install --namespace`.
 
 use super::{Manifest, OWN_GROUPS};
 use serde_json::Value;
 
-/// Kinds of Kubernetes itself whose objects live in no namespace: `kubectl api-resources --namespaced=false`.
-const OF_CLUSTER: [&str; 27] = [
+/// Built-in cluster-scoped kinds: `kubectl api-resources --namespaced=false`.
+const CLUSTER_SCOPED: [&str; 27] = [
     "APIService",
     "CSIDriver",
     "CSINode",
@@ -34,8 +34,8 @@ const OF_CLUSTER: [&str; 27] = [
     "VolumeAttributesClass",
 ];
 
-/// Puts objects that name no namespace into the one that is given. Those that live in none stay as they are. Custom resources live in
-/// one unless their definition is among the manifests and says otherwise.
+/// Sets the given namespace on objects that specify none. Cluster-scoped objects are unchanged. Custom resources count
+/// as namespaced unless their definition is in the manifests and says otherwise.
 pub fn placed(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {
     let Some(namespace) = namespace else { return manifests };
     let definitions = manifests.iter().filter(|manifest| manifest.kind() == "CustomResourceDefinition");
@@ -44,7 +44,7 @@ pub fn placed(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Mani
         of_cluster.map(|spec| [spec["group"].clone(), spec["names"]["kind"].clone()]).collect();
     for manifest in &mut manifests {
         let is_of_cluster = match OWN_GROUPS.contains(&manifest.group()) {
-            true => OF_CLUSTER.contains(&manifest.kind()),
+            true => CLUSTER_SCOPED.contains(&manifest.kind()),
             false => of_cluster.iter().any(|[group, kind]| *group == manifest.group() && *kind == manifest.kind()),
         };
         if is_of_cluster || manifest.stated_namespace().is_some() {
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn only_objects_that_live_in_namespaces_and_name_none_are_put_into_one() {
+    fn only_namespaced_objects_without_a_namespace_get_the_default() {
         let definition = |kind: &str, scope: &str| {
             let spec = json!({"group": "example.com", "scope": scope, "names": {"kind": kind}});
             json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": kind},

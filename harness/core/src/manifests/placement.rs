@@ -1,10 +1,10 @@
-//! Nodes that pods ask for and that only the cluster has on which they are to run at last: pools, by labels, and devices.
+//! Scheduling constraints that only the production cluster can satisfy: node pools, selected by labels, and devices.
 
 use super::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Labels that nodes of every cluster have, or that tell one node from another.
+/// Well-known node labels that every cluster has, or that identify a node or its location.
 const KNOWN: [&str; 6] = [
     "beta.kubernetes.io/os",
     "kubernetes.io/hostname",
@@ -14,26 +14,26 @@ const KNOWN: [&str; 6] = [
     "topology.kubernetes.io/zone",
 ];
 
-/// Those of them that tell one node from another. Who names one means a node of the cluster on which it is to run at last, unless it
-/// has such a name as nodes and zones of embedded clusters have: `node-1`, `zone-1`.
-const OF_ONE_PLACE: [&str; 3] =
+/// The known labels that identify a node or its location. Their values refer to the production cluster, unless they
+/// have the form of embedded node and zone names: `node-1`, `zone-1`.
+const LOCATION_LABELS: [&str; 3] =
     ["kubernetes.io/hostname", "topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 
-/// What a label says of the processor, and how that is called here.
-const PROCESSORS: [&str; 2] = ["kubernetes.io/arch", "beta.kubernetes.io/arch"];
+/// Labels for the CPU architecture.
+const ARCH_LABELS: [&str; 2] = ["kubernetes.io/arch", "beta.kubernetes.io/arch"];
 
-/// Whether nodes that are all alike, on this machine, have a label with one of these values.
+/// Whether uniform nodes on this machine have the label with one of these values.
 fn is_met<'a>(label: &str, mut values: impl Iterator<Item = &'a Value>) -> bool {
     let here = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => other,
     };
-    if OF_ONE_PLACE.contains(&label) {
+    if LOCATION_LABELS.contains(&label) {
         let is_elsewhere = |value: &Value| !value.as_str().is_some_and(is_embedded);
         return !values.any(is_elsewhere);
     }
-    KNOWN.contains(&label) || (PROCESSORS.contains(&label) && values.any(|value| value == here))
+    KNOWN.contains(&label) || (ARCH_LABELS.contains(&label) && values.any(|value| value == here))
 }
 
 fn is_embedded(name: &str) -> bool {
@@ -41,33 +41,33 @@ fn is_embedded(name: &str) -> bool {
     number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
-/// Lets the pods of an object run on any node: takes off what it asks of nodes and only some clusters have. What that was, each as
-/// `label=value`, or the name of a label or device.
+/// Lets an object's pods run on any node by removing cluster-specific scheduling constraints. Returns the removed
+/// constraints, each as `label=value` or as the name of a label or device.
 pub fn place_anywhere(object: &mut Value) -> BTreeSet<String> {
     const PODS: [&str; 3] = ["/spec/jobTemplate/spec/template/spec", "/spec/template/spec", "/spec"];
-    let mut asked = BTreeSet::new();
+    let mut removed = BTreeSet::new();
     let path = PODS.into_iter().find(|path| object.pointer(path).is_some_and(|spec| spec["containers"].is_array()));
     if let Some(spec) = path.and_then(|path| object.pointer_mut(path)) {
-        selector(spec, &mut asked);
-        affinity(spec, &mut asked);
-        devices(spec, &mut asked);
+        selector(spec, &mut removed);
+        affinity(spec, &mut removed);
+        devices(spec, &mut removed);
     }
-    asked
+    removed
 }
 
-fn selector(spec: &mut Value, asked: &mut BTreeSet<String>) {
+fn selector(spec: &mut Value, removed: &mut BTreeSet<String>) {
     let Some(selector) = spec.get_mut("nodeSelector").and_then(Value::as_object_mut) else { return };
     selector.retain(|label, value| {
         let is_known = is_met(label, std::iter::once(&*value));
         if !is_known {
-            asked.insert(format!("{label}={}", value.as_str().unwrap_or_default()));
+            removed.insert(format!("{label}={}", value.as_str().unwrap_or_default()));
         }
         is_known
     });
 }
 
-/// Of several terms one is enough: where one asks for nothing else, nothing is asked.
-fn affinity(spec: &mut Value, asked: &mut BTreeSet<String>) {
+/// Terms are ORed: if one has no constraint left, the required affinity is removed.
+fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
     let Some(affinity) = spec.pointer_mut("/affinity/nodeAffinity").and_then(Value::as_object_mut) else { return };
     let terms = affinity.get_mut(REQUIRED).and_then(|it| it["nodeSelectorTerms"].as_array_mut());
@@ -76,11 +76,11 @@ fn affinity(spec: &mut Value, asked: &mut BTreeSet<String>) {
         let Some(expressions) = term.get_mut("matchExpressions").and_then(Value::as_array_mut) else { continue };
         expressions.retain(|expression| {
             let label = expression["key"].as_str().unwrap_or_default();
-            // Nodes without a label meet the other operators.
+            // Nodes without the label satisfy the other operators.
             let is_met = is_met(label, list(expression, "values"))
                 || !matches!(expression["operator"].as_str(), Some("In" | "Exists"));
             if !is_met {
-                asked.insert(label.to_owned());
+                removed.insert(label.to_owned());
             }
             is_met
         });
@@ -91,8 +91,8 @@ fn affinity(spec: &mut Value, asked: &mut BTreeSet<String>) {
     }
 }
 
-/// Resources beyond those that every node has are named after whoever provides them.
-fn devices(spec: &mut Value, asked: &mut BTreeSet<String>) {
+/// Removes extended resources, which have a vendor prefix, and huge pages.
+fn devices(spec: &mut Value, removed: &mut BTreeSet<String>) {
     for list in ["initContainers", "containers"] {
         for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             for part in ["requests", "limits"] {
@@ -101,7 +101,7 @@ fn devices(spec: &mut Value, asked: &mut BTreeSet<String>) {
                 amounts.retain(|name, _| {
                     let is_device = name.contains('/') || name.starts_with("hugepages-");
                     if is_device {
-                        asked.insert(name.clone());
+                        removed.insert(name.clone());
                     }
                     !is_device
                 });
@@ -117,16 +117,16 @@ mod tests {
 
     fn placed(spec: Value) -> (Value, Vec<String>) {
         let mut object = json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}});
-        let asked = place_anywhere(&mut object);
-        (object["spec"]["template"]["spec"].clone(), asked.into_iter().collect())
+        let removed = place_anywhere(&mut object);
+        (object["spec"]["template"]["spec"].clone(), removed.into_iter().collect())
     }
 
     #[test]
-    fn pools_and_devices_are_taken_off_and_named() {
+    fn pools_and_devices_are_removed_and_reported() {
         let container = json!({"resources": {"limits": {"cpu": 1, "nvidia.com/gpu": 1}}});
         let selector = json!({"pool": "gpu", "kubernetes.io/os": "linux", "kubernetes.io/arch": "s390x"});
-        let (spec, asked) = placed(json!({"nodeSelector": selector, "containers": [container]}));
-        assert_eq!(asked, ["kubernetes.io/arch=s390x", "nvidia.com/gpu", "pool=gpu"]);
+        let (spec, removed) = placed(json!({"nodeSelector": selector, "containers": [container]}));
+        assert_eq!(removed, ["kubernetes.io/arch=s390x", "nvidia.com/gpu", "pool=gpu"]);
         let left = json!({"nodeSelector": {"kubernetes.io/os": "linux"}, "containers": [{"resources": {"limits": {"cpu": 1}}}]});
         assert_eq!(spec, left);
         let of_place =
@@ -140,15 +140,15 @@ mod tests {
         let of = |terms: Value| {
             let required = json!({"nodeSelectorTerms": terms});
             let affinity = json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}});
-            let (spec, asked) = placed(json!({"affinity": affinity, "containers": []}));
-            (spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"].clone(), asked)
+            let (spec, removed) = placed(json!({"affinity": affinity, "containers": []}));
+            (spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"].clone(), removed)
         };
         let pool = json!({"key": "pool", "operator": "In", "values": ["gpu"]});
         let zone = json!({"key": "topology.kubernetes.io/zone", "operator": "In", "values": ["zone-1"]});
         let not_spot = json!({"key": "spot", "operator": "DoesNotExist"});
-        let (left, asked) = of(json!([{"matchExpressions": [pool, zone, not_spot]}]));
+        let (left, removed) = of(json!([{"matchExpressions": [pool, zone, not_spot]}]));
         assert_eq!(left, json!({"nodeSelectorTerms": [{"matchExpressions": [zone, not_spot]}]}));
-        assert_eq!(asked, ["pool"]);
+        assert_eq!(removed, ["pool"]);
         assert_eq!(of(json!([{"matchExpressions": [pool]}, {"matchExpressions": [zone]}])).0, Value::Null);
     }
 

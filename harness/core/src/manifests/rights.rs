@@ -1,17 +1,17 @@
-//! Rights in the Kubernetes API that manifests give to service accounts.
+//! RBAC permissions that manifests grant to service accounts.
 
 use super::{Manifest, Manifests, is_of_kubernetes, list};
 use serde_json::Value;
 
-/// Whoever makes one of these may have its pods do the rest, with other rights.
+/// An account that can create one of these can run pods with other permissions.
 const RUN_PODS: [&str; 8] =
     ["pods", "jobs", "cronjobs", "deployments", "statefulsets", "daemonsets", "replicasets", "replicationcontrollers"];
 
-/// Verbs that are ways to more rights, and of what.
-const TO_MORE_RIGHTS: [&str; 3] = ["bind", "escalate", "impersonate"];
-const WITH_RIGHTS: [&str; 5] = ["roles", "clusterroles", "users", "groups", "serviceaccounts"];
+/// Verbs that allow privilege escalation; the next list has the resources that they apply to.
+const ESCALATION_VERBS: [&str; 3] = ["bind", "escalate", "impersonate"];
+const ESCALATION_RESOURCES: [&str; 5] = ["roles", "clusterroles", "users", "groups", "serviceaccounts"];
 
-/// The bindings that mean an account, by itself or by a group that it is in.
+/// The bindings that apply to an account, directly or through a group.
 pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -> Vec<&'a Manifest> {
     let user = format!("system:serviceaccount:{namespace}:{account}");
     let own_group = format!("system:serviceaccounts:{namespace}");
@@ -31,8 +31,8 @@ pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -
     manifests.of_kind("RoleBinding").chain(manifests.of_kind("ClusterRoleBinding")).filter(means).collect()
 }
 
-/// Whether an account could bring about an object of a kind, such as `Secret`, in the namespace `place`: itself, or by what others do
-/// for it. An account or a role that the manifests lack may have any right.
+/// Whether an account could create an object of a kind, such as `Secret`, in the namespace `place`, directly or
+/// indirectly. An account or role that is missing from the manifests may have any permission.
 pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str), kind: &str, place: &str) -> bool {
     if account != "default" && !manifests.has("ServiceAccount", namespace, account) {
         return true;
@@ -47,14 +47,14 @@ pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str),
     bindings(manifests, namespace, account).into_iter().filter(reaches).any(may)
 }
 
-/// The role that a binding gives, where the manifests say what it allows.
+/// The role that a binding grants, if the manifests define its rules.
 fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
     let named = &binding.object["roleRef"];
     let (kind, name) = (named["kind"].as_str()?, named["name"].as_str()?);
     let is_it =
         |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
     let found = manifests.of_kind(kind).find(is_it)?;
-    // Others add to the rules of such a role.
+    // The rules of an aggregated role come from other roles.
     found.object["aggregationRule"].is_null().then_some(&found.object)
 }
 
@@ -66,7 +66,7 @@ fn allows(rule: &Value, resource: &str) -> bool {
     let is_custom = || list(rule, "apiGroups").filter_map(Value::as_str).any(|group| !is_of_kubernetes(group));
     (has("verbs", &["create", "update", "patch"]) && (has("resources", &[resource]) || is_custom()))
         || (has("verbs", &["create"]) && has("resources", &RUN_PODS))
-        || (has("verbs", &TO_MORE_RIGHTS) && has("resources", &WITH_RIGHTS))
+        || (has("verbs", &ESCALATION_VERBS) && has("resources", &ESCALATION_RESOURCES))
 }
 
 #[cfg(test)]
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// Whether the account `web` may bring about a Secret in `shop` with these rules of a role that is bound in a namespace.
+    /// Whether the account `web` may create a Secret in `shop`, given a role with these rules bound in `bound_in`.
     fn may(rules: &Value, bound_in: &str) -> bool {
         let subject = json!({"kind": "ServiceAccount", "name": "web", "namespace": "shop"});
         let objects = Manifest::rendered(&[
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_creates_what_its_roles_allow_or_what_others_do_for_it() {
+    fn an_account_may_create_directly_or_indirectly() {
         let rule = |group: &str, resource: &str, verb: &str| {
             let verbs = ["get", verb];
             json!([{"apiGroups": [group], "resources": [resource], "verbs": verbs}])
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_of_which_the_manifests_do_not_tell_may_create_anything() {
+    fn an_undefined_account_or_role_may_create_anything() {
         let account = json!({"kind": "ServiceAccount", "metadata": {"name": "web", "namespace": "shop"}});
         let binding = json!({"kind": "ClusterRoleBinding", "metadata": {"name": "web"},
             "roleRef": {"kind": "ClusterRole", "name": "admin"},

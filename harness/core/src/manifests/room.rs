@@ -1,25 +1,26 @@
-//! How much room pods ask for on a node.
+//! Resource requests of pods compared with node capacity.
 
 use super::workload::Workload;
 use super::{Manifest, Manifests, list};
 use crate::lint::amount;
 use serde_json::Value;
 
-/// What that pod of these objects asks for that asks for most: of `cpu` in cores, of `memory` in bytes.
+/// The largest request of any pod in these objects: `cpu` in cores, `memory` in bytes.
 pub fn most_requested(objects: &[Value], resource: &str) -> f64 {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
     let bare = manifests.all.iter().filter_map(|manifest| Workload::of_pod(manifest));
-    // Pods without labels need room, too.
+    // Pods without labels count, too.
     let others = manifests.unusable.iter().map(|(workload, _)| *workload);
     let all = manifests.workloads.iter().copied().chain(others).chain(bare);
     all.map(|workload| requested(&workload, resource)).fold(0.0, f64::max)
 }
 
-/// What nodes of clusters that are made for a run have at least: cores and bytes.
+/// Minimum node capacity of clusters created for a run, in cores and bytes.
 const NODE: [(&str, f64); 2] = [("cpu", 8.0), ("memory", 16.0 * 1024.0 * 1024.0 * 1024.0)];
 
-/// How many such nodes the pods of these workloads fill. Pods that ask for more than half of one are left out: they get larger nodes.
+/// How many such nodes the pods of these workloads fill. Pods that request more than half a node are ignored: they get
+/// larger nodes.
 pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u64 {
     let share = |workload: &Workload<'_>| {
         let fit = NODE.map(|(resource, has)| (has / requested(workload, resource)).floor());
@@ -29,7 +30,7 @@ pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u6
     workloads.map(share).sum::<f64>().ceil() as u64
 }
 
-/// Whether a pod asks for more CPU or memory than a node has for all of its pods. Both are objects as the API has them.
+/// Whether a pod requests more CPU or memory than a node has allocatable. Both are API objects.
 pub fn exceeds(pod: &Value, node: &Value) -> bool {
     NODE.iter().any(|(resource, _)| {
         let has = amount(&node["status"]["allocatable"][resource]);
@@ -37,7 +38,7 @@ pub fn exceeds(pod: &Value, node: &Value) -> bool {
     })
 }
 
-/// Init containers run before the others, but for sidecars.
+/// A pod's effective request. Init containers run before the others, except for sidecars.
 fn requested(workload: &Workload<'_>, resource: &str) -> f64 {
     let of = |holder: &Value| {
         let amounts = &holder["resources"];
@@ -46,7 +47,7 @@ fn requested(workload: &Workload<'_>, resource: &str) -> f64 {
     let (sidecars, before): (Vec<&Value>, Vec<&Value>) =
         list(workload.spec(), "initContainers").partition(|container| container["restartPolicy"] == "Always");
     let together: f64 = workload.containers().chain(sidecars).map(of).sum();
-    // A pod may have an amount as a whole.
+    // A pod may have pod-level resources.
     before.into_iter().chain([workload.spec()]).map(of).fold(together, f64::max)
 }
 
@@ -81,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_exceeds_a_node_that_has_less_than_it_asks_for() {
+    fn a_pod_exceeds_a_node_with_less_allocatable_than_requested() {
         let node = json!({"status": {"allocatable": {"cpu": "8", "memory": "16Gi"}}});
         for (requests, expected) in
             [(json!({"cpu": "8"}), false), (json!({"cpu": "9"}), true), (json!({"memory": "1Ti"}), true)]

@@ -1,5 +1,5 @@
-//! Ports that only a Service or a probe names. Containers need not declare their ports, so this is no mistake for certain; but whether
-//! somebody listens there, only the real program can tell.
+//! Ports that only a Service or a probe names. Containers need not declare their ports, so this is not necessarily a
+//! mistake; but only the real program can show whether it listens there.
 
 use super::endpoint::Endpoint;
 use super::workload::{PROBES, Workload, container_ports};
@@ -20,11 +20,11 @@ pub struct UndeclaredPort {
     pub named_by: NamedBy,
 }
 
-/// What names a port by its number.
+/// The source of a reference to a port number.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NamedBy {
-    /// A Service, which sends there what it receives on its own `port`.
+    /// A Service that forwards its own `port` to the undeclared port.
     Service {
         name: String,
         port: u64,
@@ -32,7 +32,8 @@ pub enum NamedBy {
     Probe,
 }
 
-/// Those on which a stand-in answers in place of the program: `is_stand_in_on` tells it of a container and a port.
+/// Undeclared ports on which a stand-in responds instead of the program, as `is_stand_in_on` reports for a container
+/// and port.
 pub fn undeclared_ports(objects: &[Value], is_stand_in_on: impl Fn(&Value, u16) -> bool) -> Vec<UndeclaredPort> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -54,7 +55,7 @@ pub fn undeclared_ports(objects: &[Value], is_stand_in_on: impl Fn(&Value, u16) 
     found
 }
 
-/// Ports to which Services send and that probes ask, as far as these have numbers: names are those of declared ports.
+/// Numeric ports that Services and probes target. Port names always refer to declared ports.
 fn named_ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<(u16, NamedBy)> {
     let mut named = Vec::new();
     for service in manifests.services(workload) {
@@ -66,7 +67,7 @@ fn named_ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<(u
     }
     for container in workload.containers() {
         let actions = PROBES.iter().flat_map(|probe| ACTIONS.map(|action| &container[*probe][action]));
-        // With a host, somebody else is asked.
+        // A probe with `host` targets another host.
         let own = actions.filter(|action| action["host"].is_null());
         named.extend(own.filter_map(|action| Some((number(&action["port"])?, NamedBy::Probe))));
     }
@@ -88,7 +89,7 @@ impl UndeclaredPort {
             && endpoint.port() == Some(asked)
     }
 
-    /// Whether a Service sends there what it receives at this address, such as `web.shop.svc:80`.
+    /// Whether a Service forwards this address, such as `web.shop.svc:80`, to the port.
     pub fn is_behind_address(&self, address: &str) -> bool {
         let NamedBy::Service { name, port } = &self.named_by else { return false };
         address == format!("{name}.{}.svc:{port}", self.namespace)
@@ -100,7 +101,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// Of a Deployment whose container declares these ports, behind a Service, with that readiness probe.
+    /// Undeclared ports of a Deployment with these declared ports, Service port and readiness probe.
     fn found(declared: &Value, service_port: &Value, probe: &Value, is_stand_in: bool) -> Vec<UndeclaredPort> {
         let container = json!({"name": "web", "ports": declared, "readinessProbe": probe});
         let pod = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_program_can_tell_of_a_port_that_no_container_declares_beside_others() {
+    fn undeclared_ports_of_stand_ins_are_found() {
         let http = json!([{"name": "http", "containerPort": 8080}]);
         let (none, right, wrong) =
             (json!(null), json!({"port": 80, "targetPort": 8080}), json!({"port": 80, "targetPort": 8081}));
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn an_undeclared_port_is_known_by_who_leads_there() {
+    fn an_undeclared_port_matches_the_endpoints_that_reach_it() {
         let http = json!([{"containerPort": 8080}]);
         let port = found(&http, &json!({"port": 80, "targetPort": 8081}), &json!(null), true).remove(0);
         for (url, expected) in [

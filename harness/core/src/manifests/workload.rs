@@ -1,4 +1,4 @@
-//! One workload of the manifests: its pods, their ports, probes, labels, and what they need.
+//! One workload of the manifests: its pods, and their ports, probes, labels and dependencies.
 
 use super::autoscaler::scaling;
 use super::{Manifest, is_tcp, list};
@@ -13,14 +13,14 @@ pub struct Workload<'a> {
     pub namespace: &'a str,
     pub kind: &'a str,
     pub manifest: &'a Manifest,
-    /// How many pods of it an autoscaler keeps at least.
+    /// The minimum replica count of the workload's autoscaler.
     pub scaled_from: Option<u64>,
 }
 
 const POD: &str = "Pod";
 const SCALED_JOB: &str = "ScaledJob";
 
-/// Something that pods cannot start without.
+/// An object that pods need in order to start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Needed<'a> {
     pub kind: &'static str,
@@ -35,27 +35,27 @@ impl<'a> Workload<'a> {
         Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
     }
 
-    /// A pod that nobody else makes, or those that KEDA makes of a ScaledJob.
+    /// A bare pod, or the pods that KEDA creates from a ScaledJob.
     pub fn of_pod(manifest: &'a Manifest) -> Option<Self> {
         let kind = Some(manifest.kind()).filter(|kind| [POD, SCALED_JOB].contains(kind))?;
         Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
     }
 
-    /// Whether an autoscaler decides how many pods it has.
+    /// Whether this autoscaler targets the workload.
     pub fn is_scaled_by(&self, scaler: &Manifest) -> bool {
         let Some(scaling) = scaling(scaler) else { return false };
         let target = &scaling["scaleTargetRef"];
         scaler.namespace() == self.namespace && target["kind"] == self.kind && target["name"] == self.name
     }
 
-    /// The same, kept by these autoscalers.
+    /// The workload with `scaled_from` set from the autoscaler that targets it.
     pub fn scaled_by(self, mut autoscalers: impl Iterator<Item = &'a Manifest>) -> Self {
-        // One, where nobody says otherwise.
+        // `minReplicas` defaults to 1.
         let least = |scaler: &Manifest| scaling(scaler)?["minReplicas"].as_u64().or(Some(1));
         Self { scaled_from: autoscalers.find(|scaler| self.is_scaled_by(scaler)).and_then(least), ..self }
     }
 
-    /// Whether its pods are meant to stay.
+    /// Whether the workload is long-running, that is, not a Job or CronJob.
     pub fn is_serving(&self) -> bool {
         !matches!(self.kind, "Job" | "CronJob")
     }
@@ -78,7 +78,7 @@ impl<'a> Workload<'a> {
         self.template()["metadata"]["annotations"][name].as_str()
     }
 
-    /// Labels of its pods. Those of a Job have one that names it, whatever the template says.
+    /// The pod labels. A Job whose template has none gets its job-name label.
     pub fn labels(&self) -> BTreeMap<&'a str, &'a str> {
         let labels = self.template()["metadata"]["labels"].as_object();
         let labels = labels.into_iter().flatten().filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
@@ -89,7 +89,7 @@ impl<'a> Workload<'a> {
         labels
     }
 
-    /// Whether a label selector means its pods.
+    /// Whether a label selector matches the workload's pods.
     pub fn is_selected(&self, selector: &Value) -> bool {
         selects(selector, &self.labels())
     }
@@ -102,7 +102,7 @@ impl<'a> Workload<'a> {
         list(self.spec(), "initContainers").chain(self.containers())
     }
 
-    /// As the manifest says, but for what an autoscaler makes of it.
+    /// The replica count in the manifest, raised to the autoscaler's minimum.
     pub fn replicas(&self) -> u64 {
         self.stated_replicas().max(self.scaled_from.unwrap_or(1))
     }
@@ -114,7 +114,7 @@ impl<'a> Workload<'a> {
         }
     }
 
-    /// As it is deployed: by what the manifest says or, where it says nothing, by an autoscaler.
+    /// The replica count at deployment: from the manifest or, if unset there, from an autoscaler.
     pub fn initial_replicas(&self) -> u64 {
         self.manifest.object["spec"]["replicas"].as_u64().or(self.scaled_from).unwrap_or(1)
     }
@@ -137,20 +137,20 @@ impl<'a> Workload<'a> {
         probes.filter_map(|probe| self.probe_of(probe)).map(|(port, _)| port)
     }
 
-    /// What its container answers when it is asked whether it is well.
+    /// The first network probe of a container, in contract format.
     pub fn probe(&self, main: &Value) -> Value {
         let probes = PROBES.iter().filter_map(|kind| self.probe_of(&main[*kind]));
         probes.map(|(_, probe)| probe).next().unwrap_or_default()
     }
 
-    /// The path on which it is probed over plain HTTP on a port.
+    /// The path of the plain HTTP probe on a port.
     pub fn http_path(&self, port: u16) -> Option<&'a str> {
         let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let mut here = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
         here.next().map(|get| get["path"].as_str().unwrap_or("/"))
     }
 
-    /// The path on which it is probed over HTTPS on a port; probes of other hosts tell nothing of it.
+    /// The path of the HTTPS probe on a port, ignoring probes of other hosts.
     pub fn https_path(&self, port: u16) -> Option<&'a str> {
         let probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
         let own = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
@@ -158,18 +158,18 @@ impl<'a> Workload<'a> {
         here.next().map(|get| get["path"].as_str().unwrap_or("/"))
     }
 
-    /// Whether it is probed by the gRPC health protocol on a port.
+    /// Whether the workload has a gRPC probe on a port.
     pub fn speaks_grpc(&self, port: u16) -> bool {
         let mut probes = self.containers().flat_map(|container| PROBES.map(|kind| &container[kind]["grpc"]));
         probes.any(|grpc| self.port(&grpc["port"]) == Some(port))
     }
 
-    /// How a container is asked whether it is ready, as a contract writes it.
+    /// A container's readiness probe, in contract format.
     pub fn readiness(&self, container: &Value) -> Value {
         self.probe_of(&container["readinessProbe"]).map(|(_, probe)| probe).unwrap_or_default()
     }
 
-    /// A probe's port, and the probe as a contract writes it; nothing for a command in the container.
+    /// A probe's port, and the probe in contract format; `None` for an exec probe.
     fn probe_of(&self, probe: &Value) -> Option<(u16, Value)> {
         let port = |action: &Value| self.port(&action["port"]);
         if let Some(port) = port(&probe["httpGet"]) {
@@ -182,7 +182,7 @@ impl<'a> Workload<'a> {
         port(&probe["grpc"]).map(|port| (port, json!({"grpc": {"port": port}})))
     }
 
-    /// Every word of its containers' commands, on one line each.
+    /// The command and arguments of each container, one line per container.
     pub fn commands(&self) -> String {
         let of = |container: &'a Value| ["command", "args"].into_iter().flat_map(|key| list(container, key));
         let line = |container: &'a Value| of(container).filter_map(Value::as_str).collect::<Vec<&str>>().join(" ");
@@ -194,18 +194,18 @@ impl<'a> Workload<'a> {
         self.references().into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
     }
 
-    /// Secrets that its pods use, also those that they start without.
+    /// Secrets that the pods use, including optional ones.
     pub fn secrets(&self) -> impl Iterator<Item = Needed<'a>> {
         self.references().into_iter().map(|(needed, _)| needed).filter(|needed| needed.kind == "Secret")
     }
 
-    /// Secrets that its pods start without.
+    /// Optional Secrets of the pods.
     pub fn optional_secrets(&self) -> impl Iterator<Item = Needed<'a>> {
         let references = self.references().into_iter();
         references.filter(|(needed, is_optional)| *is_optional && needed.kind == "Secret").map(|(needed, _)| needed)
     }
 
-    /// What its pods refer to, and whether they start without it.
+    /// The objects that the pods refer to, and whether each is optional.
     fn references(&self) -> Vec<(Needed<'a>, bool)> {
         let mut needs = Vec::new();
         let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
@@ -238,7 +238,7 @@ impl<'a> Workload<'a> {
     }
 }
 
-/// Fields of a container with its probes, in the order in which they tell most.
+/// A container's probe fields, most informative first.
 pub const PROBES: [&str; 3] = ["readinessProbe", "livenessProbe", "startupProbe"];
 
 /// TCP ports of a container, with names.
@@ -249,14 +249,14 @@ pub fn container_ports(container: &Value) -> impl Iterator<Item = (String, u16)>
     })
 }
 
-/// Whether a label selector means pods with these labels.
+/// Whether a label selector matches these labels.
 pub fn selects(selector: &Value, labels: &BTreeMap<&str, &str>) -> bool {
     let equal = selector["matchLabels"].as_object();
     equal.into_iter().flatten().all(|(key, value)| labels.get(key.as_str()).copied() == value.as_str())
         && list(selector, "matchExpressions").all(|expression| holds(expression, labels))
 }
 
-/// Whether labels are as one expression of a selector wants them.
+/// Whether labels satisfy one selector expression.
 fn holds(expression: &Value, labels: &BTreeMap<&str, &str>) -> bool {
     let value = expression["key"].as_str().and_then(|key| labels.get(key));
     let among = || list(expression, "values").any(|wanted| wanted.as_str() == value.copied());

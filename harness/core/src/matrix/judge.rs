@@ -1,8 +1,8 @@
-//! What the probes of one cell say of the promise.
+//! Judges one cell of the network matrix from its probes.
 //!
-//! Silence proves a denial only where the same target answered somebody else, before and after; an answer proves that
-//! somebody got through. A refusal by the target's host is an answer too, unless policies themselves refuse here. But a
-//! documented port is there to be used: one that refuses everybody is a broken promise.
+//! A timeout proves a denial only if the same target answered another client before and after; an answer proves that
+//! the connection got through. A refusal by the target's host counts as an answer, unless policies on this cluster also
+//! reject connections. A documented port must be usable, however: if it refuses every client, the promise is broken.
 
 use super::{CellFinding, Doubt, NotProbed, Seen};
 use crate::check::Outcome;
@@ -10,7 +10,7 @@ use crate::contract::network::Expected;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How policies deny, as the canary has shown it.
+/// How policies deny traffic, as detected by the canary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Enforcement {
@@ -18,7 +18,7 @@ pub enum Enforcement {
     Rejects,
 }
 
-/// How a target answered a client that may reach it, before and after the probe. `None`: it answered none.
+/// How a target answered an allowed client, before and after the probe. `None`: it answered no client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlProbes {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -30,18 +30,18 @@ pub struct ControlProbes {
 /// A probe, and the control probes of its target.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probed {
-    /// `pod → address`, for a person.
+    /// `pod → address`, for display.
     pub way: String,
     pub seen: Seen,
     pub control: ControlProbes,
 }
 
-/// What one probe says by itself.
+/// The interpretation of a single probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     Through,
     Stopped,
-    /// It cannot be told; why.
+    /// Undetermined, with the reason.
     Unclear(Doubt),
 }
 
@@ -58,14 +58,14 @@ fn way(probed: &Probed, enforcement: Enforcement) -> Way {
     }
 }
 
-/// Whether the target refused everybody: nobody listens there.
+/// Whether the target refused every client, so that its port is closed.
 fn is_closed(probed: &Probed) -> bool {
     let ControlProbes { before, after } = probed.control;
     [Some(probed.seen), before, after].iter().all(|seen| *seen == Some(Seen::Refused))
 }
 
-/// The outcome of a cell, and what is to be said of one that did not hold. There is no outcome where the document leaves the
-/// cell open, nor where policies refuse as a host does on whose port nobody listens. `must_listen`: the port is documented.
+/// The outcome of a cell, with a finding if it did not hold. There is no outcome if the document leaves the cell open,
+/// or if a policy rejection cannot be distinguished from a closed port. `must_listen`: the port is documented.
 pub fn judge(
     expected: &Expected,
     probes: &[Probed],
@@ -81,7 +81,7 @@ pub fn judge(
         Expected::Allowed(_) => Way::Stopped,
     };
     let ways: Vec<(&Probed, Way)> = probes.iter().map(|probed| (probed, way(probed, enforcement))).collect();
-    // An answer needs no control; silence says nothing of policies unless the target answered others.
+    // An answer needs no control; a timeout says nothing about policies unless the target answered other clients.
     let answered = |probed: &Probed| probed.control.before.is_some() && probed.control.after.is_some();
     let counts = |probed: &Probed, way: Way| way == Way::Through || answered(probed);
     let must_answer =
@@ -101,7 +101,7 @@ pub fn judge(
         way if !counts(probed, *way) => Some((*probed, unanswered(probed.control))),
         _ => None,
     });
-    // What another run may tell comes first; of a closed port no run can.
+    // Prefer doubts that a rerun could resolve; no run can resolve a closed port.
     match unclear.min_by_key(|(probed, _)| is_closed(probed)) {
         Some((probed, doubt)) => {
             let outcome = (!is_closed(probed)).then_some(Outcome::Unknown);
@@ -119,8 +119,8 @@ fn unanswered(control: ControlProbes) -> Doubt {
     }
 }
 
-/// The probe to explain of a cell that differs: one that came to what was not expected, else the first.
-pub fn most_telling(expected: &Expected, probes: &[Probed]) -> Option<usize> {
+/// The probe to explain for a cell that differs: one with an unexpected result, else the first.
+pub fn probe_to_explain(expected: &Expected, probes: &[Probed]) -> Option<usize> {
     let surprising = |probed: &Probed| match expected {
         Expected::Denied(_) => matches!(probed.seen, Seen::Open | Seen::Refused),
         Expected::Allowed(_) | Expected::Open(_) => probed.seen != Seen::Open,
@@ -128,7 +128,7 @@ pub fn most_telling(expected: &Expected, probes: &[Probed]) -> Option<usize> {
     probes.iter().position(surprising).or((!probes.is_empty()).then_some(0))
 }
 
-/// How many probes came to what.
+/// Counts probes by result.
 pub fn tally(probes: &[Probed]) -> BTreeMap<Seen, u32> {
     let mut seen = BTreeMap::new();
     for probed in probes {
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_allowed_must_reach_a_target_that_answers_others() {
+    fn allowed_traffic_must_reach_a_target_that_answers_others() {
         let allowed = Expected::Allowed(String::new());
         for (probes, enforcement, outcome) in [
             (&[(Open, NONE)][..], Drops, Held),
@@ -200,15 +200,15 @@ mod tests {
     }
 
     #[test]
-    fn a_documented_port_on_which_nobody_listens_is_a_broken_promise() {
+    fn a_closed_documented_port_is_a_broken_promise() {
         let (allowed, denied) = (Expected::Allowed(String::new()), Expected::Denied(String::new()));
         for (expected, must_listen, seen, control, enforcement, outcome) in [
             (&allowed, true, Refused, CLOSED, Drops, Some(Broken)),
-            // Another moment of the same target tells that somebody listens.
+            // The control probes show that the target listens.
             (&allowed, true, Refused, BOTH, Drops, Some(Held)),
             (&allowed, true, Open, CLOSED, Drops, Some(Held)),
             (&allowed, false, Refused, CLOSED, Drops, Some(Held)),
-            // The policies refuse, or the host does: nobody can tell, on any run.
+            // No run can distinguish a policy rejection from a refusal by the host.
             (&allowed, true, Refused, CLOSED, Rejects, None),
             (&denied, false, Refused, CLOSED, Rejects, None),
             (&denied, true, Timeout, CLOSED, Drops, Some(Held)),
@@ -216,12 +216,12 @@ mod tests {
             let probes = [Probed { way: "a → b".into(), seen, control }];
             let (judged, finding) = judge(expected, &probes, enforcement, must_listen);
             assert_eq!(judged, outcome, "{expected:?} {must_listen} {seen:?} {control:?} {enforcement:?}");
-            assert_eq!(finding.is_some(), outcome != Some(Held), "what was not judged says why");
+            assert_eq!(finding.is_some(), outcome != Some(Held), "a cell that did not hold has a finding");
         }
     }
 
     #[test]
-    fn what_the_document_leaves_open_is_never_judged() {
+    fn open_cells_are_never_judged() {
         let open = Expected::Open(String::new());
         assert_eq!(of(&open, &[(Open, BOTH)], Drops), None);
         assert_eq!(of(&open, &[(Timeout, BOTH)], Drops), None);

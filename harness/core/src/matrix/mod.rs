@@ -1,8 +1,8 @@
-//! A network matrix as it was seen: every source against every destination and port, what was expected of the cell, what
-//! its probes came to, and what that says of the promise.
+//! The observed network matrix: every source against every destination and port, with each cell's expectation, probe
+//! results and outcome.
 //!
-//! - [`judge`]: what the probes of one cell say
-//! - [`probes`]: everything that was probed, from which the matrix and its results follow
+//! - [`judge`]: the outcome of one cell from its probes
+//! - [`probes`]: all recorded probes, from which the matrix and its results are derived
 
 pub mod judge;
 pub mod probes;
@@ -14,17 +14,17 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// What one probe came to.
+/// The result of one probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Seen {
-    /// Somebody answered.
+    /// The target answered.
     Open,
-    /// The host answered that nobody listens.
+    /// The host refused the connection.
     Refused,
-    /// Nothing came back.
+    /// There was no response.
     Timeout,
-    /// The name has no address.
+    /// The name did not resolve.
     Unresolved,
     /// The probe itself failed; nothing is known of the target.
     ProbeFailed,
@@ -51,31 +51,31 @@ pub struct Cell {
     pub protocol: Protocol,
     #[serde(flatten)]
     pub expected: Expected,
-    /// How many probes came to what.
+    /// Probe counts by result.
     pub seen: BTreeMap<Seen, u32>,
-    /// `None` where the document leaves the cell open: it is told, not judged.
+    /// `None` if the document leaves the cell open: it is reported, not judged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
-    /// Why the outcome is what it is; absent where what was expected was seen.
+    /// The reason for the outcome; absent if the result was as expected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<CellFinding>,
-    /// For a cell that differs: what the NetworkPolicy objects make of the connection at each end that is a pod.
+    /// For a cell that differs: how NetworkPolicies treat the connection at each end that is a pod.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<PolicyEffect>,
 }
 
-/// What is to be said of a cell that did not hold, or was not judged.
+/// Why a cell did not hold, or was not judged.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CellFinding {
-    /// So many of its probes came to what must not be; `example`, as `pod → address`, is one of them.
+    /// `count` probes had a forbidden result; `example`, as `pod → address`, is one of them.
     Unexpected {
         count: u32,
         of: u32,
         example: String,
         seen: Seen,
     },
-    /// A probe that says nothing, and why.
+    /// An inconclusive probe, with the reason.
     Unclear {
         example: String,
         doubt: Doubt,
@@ -83,23 +83,23 @@ pub enum CellFinding {
     NotProbed {
         reason: NotProbed,
     },
-    /// It is as a table says that no person has confirmed.
+    /// The result matches an unconfirmed table.
     AsUnconfirmed,
-    /// What an older version of Gauntlet recorded, in its words.
+    /// Free text recorded by an older version of Gauntlet.
     Recorded {
         text: String,
     },
 }
 
-/// Why a probe says nothing.
+/// Why a probe is inconclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Doubt {
-    /// Refused, where nobody may listen and policies refuse too.
+    /// Refused, which may be a closed port or a policy rejection.
     RefusedByHostOrPolicy,
     Unresolved,
     ProbeFailed,
-    /// Silent, and the target answered no other client either.
+    /// Timed out, and the target answered no other client either.
     NeverAnswered,
     NotAnsweredBefore,
     NotAnsweredAfter,
@@ -116,12 +116,12 @@ pub enum NotProbed {
     SourceIsDestination,
 }
 
-/// What NetworkPolicy objects make of a connection at one of its ends.
+/// How NetworkPolicies treat a connection at one of its ends.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct PolicyEffect {
     pub end: ConnectionEnd,
     pub effect: Effect,
-    /// Names of the policies that have it.
+    /// Names of the policies with this effect.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<String>,
 }
@@ -129,9 +129,9 @@ pub struct PolicyEffect {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConnectionEnd {
-    /// Where egress rules decide.
+    /// The end at which egress rules apply.
     Source,
-    /// Where ingress rules decide.
+    /// The end at which ingress rules apply.
     Destination,
 }
 
@@ -141,7 +141,7 @@ pub enum Effect {
     /// No policy selects this end, so it is open.
     NotSelected,
     Allowed,
-    /// It depends on an address that is rewritten on the way.
+    /// The effect depends on an address that is rewritten in transit.
     Unclear,
     Denied,
 }
@@ -153,13 +153,13 @@ impl PolicyEffect {
 }
 
 impl Cell {
-    /// Whether it was probed and is not what was expected.
+    /// Whether the cell was probed and is not as expected.
     pub fn differs(&self) -> bool {
         matches!(self.outcome, Some(Outcome::Broken | Outcome::Unknown | Outcome::Unconfirmed))
     }
 }
 
-/// All cells, rows of one source together.
+/// All cells, grouped by source.
 #[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Matrix {
     pub cells: Vec<Cell>,
@@ -171,13 +171,13 @@ pub struct Tally {
     pub held: usize,
     pub broken: usize,
     pub unknown: usize,
-    /// Not what a table says that no person has confirmed.
+    /// Cells that differ from an unconfirmed table.
     pub unconfirmed: usize,
     pub open: usize,
 }
 
 impl Matrix {
-    /// The same of a table that nobody has confirmed: nothing is held or broken, and what differs is told.
+    /// The matrix for an unconfirmed table: no cell is held or broken, and differences are only reported.
     pub fn unconfirmed(mut self) -> Self {
         for cell in &mut self.cells {
             match cell.outcome {
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cell_survives_its_event() {
+    fn a_cell_is_parsed_back_from_json() {
         let cell = cell(&[(Seen::Open, 1), (Seen::ProbeFailed, 2)], Some(Outcome::Broken));
         let text = serde_json::to_string(&cell).unwrap();
         assert!(text.contains(r#""expected":"denied","row":"row""#), "{text}");
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_that_nobody_has_confirmed_has_nothing_held_or_broken() {
+    fn an_unconfirmed_table_has_nothing_held_or_broken() {
         let outcomes = [Some(Outcome::Held), Some(Outcome::Broken), Some(Outcome::Unknown), None];
         let matrix = Matrix { cells: outcomes.map(|outcome| cell(&[(Seen::Open, 1)], outcome)).to_vec() };
         let tally = matrix.unconfirmed().tally();

@@ -1,4 +1,4 @@
-//! Everything that was probed of a network. The matrix and the result of each source follow from it alone.
+//! All recorded network probes. The matrix and each source's result are derived from these alone.
 
 use super::judge::{self, Enforcement, Probed};
 use super::{Cell, CellFinding, Matrix, NotProbed, PolicyEffect};
@@ -7,10 +7,10 @@ use crate::contract::network::{Expected, Protocol};
 use crate::finding::Finding;
 use serde::{Deserialize, Serialize};
 
-/// Cells that a result names; all of them stand in the matrix.
+/// Maximum number of cells listed in a result; the matrix has all of them.
 const EXAMPLES: usize = 5;
 
-/// The probes of every cell, cells of one source together.
+/// The probes of every cell, grouped by source.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MatrixProbes {
     pub check: Check,
@@ -27,15 +27,15 @@ pub struct ProbedCell {
     pub protocol: Protocol,
     #[serde(flatten)]
     pub expected: Expected,
-    /// Why there is nothing to probe, where that is so.
+    /// Why the cell was not probed, if it was not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_probed: Option<NotProbed>,
-    /// The contract documents the port, and whatever runs there answers on it if the program would.
+    /// The contract documents the port, and the program or its stand-in listens on it if the real program would.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_listen: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub probes: Vec<Probed>,
-    /// What policies make of the connection, where the cell was found to differ.
+    /// How policies treat the connection, if the cell differs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<PolicyEffect>,
 }
@@ -66,14 +66,14 @@ impl MatrixProbes {
         Matrix { cells: self.cells.iter().map(|cell| cell.judged(self.enforcement)).collect() }
     }
 
-    /// One result a source, but for those of which everything is left open.
+    /// One result per source, except for sources whose cells are all left open.
     pub fn results(&self) -> Vec<CheckResult> {
         let matrix = self.matrix();
         let sources = matrix.cells.chunk_by(|one, next| one.from == next.from);
         sources.filter_map(|cells| self.result(cells)).collect()
     }
 
-    /// As good as the worst cell.
+    /// A source's result, with the outcome of its worst cell.
     fn result(&self, cells: &[Cell]) -> Option<CheckResult> {
         let of = |outcome: Option<Outcome>| cells.iter().filter(move |cell| cell.outcome == outcome);
         let held = of(Some(Outcome::Held)).count();
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn every_source_that_something_is_promised_of_has_a_result_as_good_as_its_worst_cell() {
+    fn each_judged_source_has_the_outcome_of_its_worst_cell() {
         let outcomes = |seen| -> Vec<(Option<Subject>, Outcome)> {
             probes(seen).results().into_iter().map(|result| (result.check.subject, result.outcome)).collect()
         };
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn policies_stand_only_with_cells_that_differ() {
+    fn policies_are_listed_only_for_cells_that_differ() {
         let policies = |seen| probes(seen).matrix().cells[1].policies.len();
         assert_eq!((policies(Seen::Timeout), policies(Seen::Open)), (0, 1));
     }

@@ -1,4 +1,4 @@
-//! PodDisruptionBudgets, and the quorums of stores of which only their budget tells how many members they need.
+//! Proposes PodDisruptionBudgets, and quorums for stores whose required member count is known only from their budget.
 
 use super::DRAIN;
 use super::row::Row;
@@ -7,7 +7,7 @@ use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use serde_json::{Value, json};
 
-/// What is guessed of budgets.
+/// The proposed budgets and quorums.
 #[derive(Default)]
 pub struct Proposed {
     pub budgets: Vec<Row>,
@@ -15,36 +15,36 @@ pub struct Proposed {
 }
 
 pub fn propose(manifests: &Manifests<'_>) -> Proposed {
-    let mut guess = Proposed::default();
+    let mut proposed = Proposed::default();
     let mut names: Vec<&str> = Vec::new();
     for budget in manifests.of_kind("PodDisruptionBudget") {
         let row = Row::new(budget.origin()).with("name", budget.name());
         let Some(workload) = subjects(manifests, budget).next() else {
-            guess.budgets.push(row.off("it selects no workload of the manifests"));
+            proposed.budgets.push(row.off("it selects no workload of the manifests"));
             continue;
         };
         let replicas = workload.replicas();
         let Some((word, amount)) = allowance(budget, replicas) else {
-            guess.budgets.push(row.off("neither minAvailable nor maxUnavailable is a number of pods"));
+            proposed.budgets.push(row.off("neither minAvailable nor maxUnavailable is a number of pods"));
             continue;
         };
         let row = row.with("workload", workload.name).with("allows", json!({word: amount})).with("promise", DRAIN);
         let why = (word == "minAvailable" && amount > replicas)
-            .then(|| format!("it wants more pods available than the {replicas} that there are, so none can be evicted"))
+            .then(|| format!("it requires more available pods than the {replicas} that exist, so none can be evicted"))
             .or_else(|| names.contains(&budget.name()).then(|| "another budget has this name".to_owned()));
         let row = row.off_if(why);
         if row.is_on() {
             names.push(budget.name());
-            guess.quorum(manifests, workload, budget);
+            proposed.quorum(manifests, workload, budget);
         }
-        guess.budgets.push(row);
+        proposed.budgets.push(row);
     }
-    guess
+    proposed
 }
 
 impl Proposed {
-    /// Of a store whose members vote, what its budget keeps may be all that is known of how many it needs. That budgets are kept is
-    /// expected of every deployment.
+    /// Proposes a quorum for a store with voting members when only its budget indicates how many it needs. Honouring
+    /// budgets is already expected of every deployment.
     fn quorum(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, budget: &Manifest) {
         let floor = floor(manifests, workload).filter(|floor| *floor > 0 && *floor < workload.replicas());
         let is_unclear =
@@ -54,7 +54,7 @@ impl Proposed {
             return;
         }
         let row = Row::new(budget.origin()).with("workload", workload.name).with("minReady", floor);
-        self.quorums.push(row.with("because", "its budget keeps so many").with("promise", DRAIN));
+        self.quorums.push(row.with("because", "its disruption budget requires this many").with("promise", DRAIN));
     }
 }
 
@@ -69,7 +69,7 @@ fn allowance(budget: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
     Some((word, pods(&spec[word], replicas)?))
 }
 
-/// How few pods of a workload its budgets let stay; nothing where there is no budget.
+/// The minimum number of pods that a workload's budgets keep available; `None` without a budget.
 pub fn floor(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
     let budgets = manifests.of_kind("PodDisruptionBudget");
     let mine = budgets.filter(|budget| subjects(manifests, budget).next().is_some_and(|w| w.name == workload.name));

@@ -1,10 +1,10 @@
-//! The contract of a deployment that has none. It promises nothing, so that a run judges what everybody expects of a
-//! deployment; it says what the manifests leave open, and what runs in place of images that are not at hand.
+//! The contract for a deployment that has none. It promises nothing, so a run judges only the expectations of every
+//! deployment. It supplies what the manifests leave open, and stand-ins for unavailable images.
 
 use super::row::Row;
 use super::unasked::unasked;
 use super::undecided::undecided;
-use super::{Source, images, inventory, needs, patience, stores};
+use super::{Source, images, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
@@ -15,22 +15,22 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Signs the certificates of a run.
 const AUTHORITY: &str = "gauntlet";
 
-/// What a deployment without a contract is run with.
+/// The contract and objects used to run a deployment that has no contract.
 #[derive(Debug, Clone)]
 pub struct DefaultContract {
     pub contract: Contract,
-    /// What can be applied: custom resources of kinds that nothing defines are left out.
+    /// The objects to apply, without custom resources of undefined kinds.
     pub objects: Vec<Value>,
-    /// Those custom resources.
+    /// The omitted custom resources.
     pub left_out: Vec<Value>,
-    /// What was made up and what was left out, a sentence each.
+    /// Notes on what was generated or omitted, one sentence each.
     pub remarks: Vec<String>,
 }
 
-/// The contract of these manifests. `stands_in` says that images which are not at hand are replaced by stand-ins.
+/// The default contract for these manifests. With `stands_in`, unavailable images are replaced by stand-ins.
 ///
 /// # Errors
-/// A name in the manifests that no contract can have.
+/// The manifests contain a name that is invalid in a contract.
 pub fn default_contract(
     source: Source<'_>,
     manifests: &[Manifest],
@@ -42,7 +42,7 @@ pub fn default_contract(
     let made_up = made_up(&secrets);
     let (certificates, secrets): (Vec<Value>, Vec<Value>) = secrets.into_iter().partition(may_hold_certificate);
     let certificates: Vec<Value> = certificates.iter().map(|secret| certificate(secret, &known)).collect();
-    // What has no replicas has no pods to look at.
+    // Workloads with zero replicas have no pods to check.
     let (started, without_pods): (Vec<&Workload<'_>>, Vec<&Workload<'_>>) =
         known.workloads.iter().partition(|workload| workload.initial_replicas() > 0);
     let workloads = started.into_iter().map(|workload| inventory::row(workload, &known)).collect();
@@ -75,7 +75,7 @@ pub fn default_contract(
         "autoscalers": autoscalers,
         "ingresses": ingresses,
         "endpoints": stores::endpoints(&known, stands_in),
-        "steadyState": {"within": format!("{}s", patience::steady_within(&known))},
+        "steadyState": {"within": format!("{}s", startup_timeout::steady_within(&known))},
         "objectives": {},
     });
     let contract = Contract::parse(source.path, &text.to_string())?;
@@ -89,7 +89,8 @@ pub fn default_contract(
         Default::default()
     };
     let made = |what: &str, names: &BTreeSet<&str>| {
-        (!names.is_empty()).then(|| format!("{what} classes that are not in the manifests were made: {}", list(names)))
+        (!names.is_empty())
+            .then(|| format!("{what} classes that are not in the manifests were created: {}", list(names)))
     };
     let stood_in = [made("storage", &classes), made("priority", &priorities), made("runtime", &runtimes)];
     let stood_in: Vec<String> = stood_in.into_iter().flatten().collect();
@@ -105,7 +106,7 @@ pub fn default_contract(
     Ok(DefaultContract { contract, objects, left_out, remarks })
 }
 
-/// The bounds between which it scales a workload of the manifests, where these make sense.
+/// An autoscaler's replica bounds, if they are valid and it targets a workload of the manifests.
 fn autoscaler(scaler: &Manifest, manifests: &Manifests<'_>) -> Option<Value> {
     let workload = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
     let spec = &scaler.object["spec"];
@@ -113,7 +114,7 @@ fn autoscaler(scaler: &Manifest, manifests: &Manifests<'_>) -> Option<Value> {
     (least <= most).then(|| json!({"workload": workload.name, "min": least, "max": most}))
 }
 
-/// Whether a Secret may be one of TLS: by its keys, or since pods mount it as it is.
+/// Whether a Secret may be a TLS Secret: judging by its keys, or because pods mount it whole.
 fn may_hold_certificate(secret: &Value) -> bool {
     let keys = secret["values"].as_object();
     keys.is_none_or(|keys| keys.keys().all(|key| ["tls.crt", "tls.key", "ca.crt"].contains(&key.as_str())))
@@ -141,7 +142,7 @@ fn certificate(secret: &Value, manifests: &Manifests<'_>) -> Value {
     })
 }
 
-/// Storage classes that claims name and that whoever runs the cluster is to have.
+/// StorageClasses that claims name and that the cluster is expected to provide.
 fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let claims = manifests.of_kind("PersistentVolumeClaim").map(|claim| &claim.object);
     let templates =
@@ -152,7 +153,7 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
         .collect()
 }
 
-/// Priority classes that pods name and that whoever runs the cluster is to have. Two are Kubernetes' own.
+/// PriorityClasses that pods name and that the cluster is expected to provide. Two are built into Kubernetes.
 fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let named = manifests.workloads.iter().filter_map(|workload| workload.spec()["priorityClassName"].as_str());
     let is_there = |name: &str| {
@@ -163,7 +164,8 @@ fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     named.filter(|name| !is_there(name)).collect()
 }
 
-/// Runtime classes that pods name and that whoever runs the cluster is to have. Manifests that bring some are to bring all.
+/// RuntimeClasses that pods name and that the cluster is expected to provide. Manifests that define any must define
+/// all.
 fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     if manifests.of_kind("RuntimeClass").next().is_some() {
         return BTreeSet::new();
@@ -181,8 +183,8 @@ fn runtime_class(name: &str) -> Value {
     json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"})
 }
 
-/// A volume that already exists is not taken for one that is to be made, so that a class does no harm where volumes are in the
-/// manifests.
+/// A generated StorageClass. Existing volumes are not provisioned again, so the class is safe when the manifests define
+/// volumes.
 fn storage_class(name: &str) -> Value {
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
         "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer"})

@@ -1,5 +1,5 @@
-//! Definitions of kinds that are no part of Kubernetes, so that objects of them can be applied: any field is taken, and
-//! nothing acts on it.
+//! Permissive CustomResourceDefinitions, so that objects of third-party kinds can be applied: any field is accepted,
+//! and no controller acts on them.
 
 use crate::manifests::{Manifest, Manifests};
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ fn definition(group: &str, kind: &str, objects: &[&Manifest]) -> Value {
     })
 }
 
-/// As definitions mostly have it.
+/// The plural of a kind, as definitions usually form it.
 fn plural(kind: &str) -> String {
     let consonant_before_y = kind.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e', 'i', 'o', 'u']));
     match consonant_before_y {
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kinds_of_others_are_defined_once_and_those_of_kubernetes_never() {
+    fn only_third_party_kinds_are_defined_and_each_once() {
         let manifest = |version: &str, kind: &str, namespace: Option<&str>| Manifest {
             object: json!({"apiVersion": version, "kind": kind, "metadata": {"name": "n", "namespace": namespace}}),
             file: "f".to_owned(),

@@ -1,5 +1,5 @@
-//! What runs for an image on a cluster that pulls none: the real program, or a stand-in. This module alone decides that, unless a contract
-//! does. Its decision is the `images` of a contract, which providers carry out.
+//! Chooses between the real program and a stand-in for each image, on a cluster that pulls no images. Only this module
+//! decides that, unless a contract does. The result is the contract's `images`, which providers apply.
 
 use super::row::Row;
 use super::stores;
@@ -9,8 +9,8 @@ use crate::suggest;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Names that embedded clusters know by themselves, without Docker's own registry and library.
-const AT_HAND: [&str; 15] = [
+/// Images built into embedded clusters, without the Docker Hub registry and `library/` prefix.
+const BUILT_IN: [&str; 15] = [
     "postgres",
     "redis",
     "nats",
@@ -29,21 +29,21 @@ const AT_HAND: [&str; 15] = [
 ];
 
 /// The name of an image without its tag, and without Docker's registry and library: `redis` for `docker.io/library/redis:7`, and
-/// `acme/redis` for somebody's own.
+/// `acme/redis` for a third-party image.
 pub fn short_name(image: &str) -> &str {
     let name = image_name(image);
     let name = name.strip_prefix("docker.io/").unwrap_or(name);
-    // Mirrors of Docker's own images keep their folder.
+    // Mirrors of Docker's official images keep the `library/` path.
     let name = name.rsplit_once("/library/").map_or(name, |(_, name)| name);
     name.strip_prefix("library/").unwrap_or(name)
 }
 
-/// Whether the real program runs also where nothing is pulled.
+/// Whether the real program is available without pulling the image.
 pub fn is_at_hand(image: &str) -> bool {
-    AT_HAND.contains(&short_name(image))
+    BUILT_IN.contains(&short_name(image))
 }
 
-/// Whether this is a program that everybody has, such as the server of a store, and not the deployment's own.
+/// Whether this is an off-the-shelf image, such as a store's server, rather than the deployment's own.
 pub fn is_official(image: &str) -> bool {
     is_at_hand(image) || OFFICIAL.contains(&short_name(image))
 }
@@ -77,15 +77,15 @@ const OFFICIAL: [&str; 24] = [
     "zookeeper",
 ];
 
-/// The official image whose name was probably misspelt. Names with another registry or a namespace are somebody's own, and so
-/// are numbered ones.
+/// The official image whose name was probably misspelt. Names with another registry, a namespace or a trailing digit
+/// are taken to be custom images.
 pub fn official_image_meant(image: &str) -> Option<&'static str> {
     let name = short_name(image);
     suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))
 }
 
-/// A listener for each of the others, on every port that a workload with this image answers on. A misspelt official image gets none: it
-/// would run here and nowhere else.
+/// A listener stand-in for each unavailable image, on every port that its workloads serve. A misspelt official image
+/// gets none: it would run here and nowhere else.
 pub fn propose(manifests: &Manifests<'_>) -> Vec<Row> {
     let mut images: BTreeMap<&str, (BTreeSet<u16>, String)> = BTreeMap::new();
     for workload in manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)) {
@@ -107,7 +107,7 @@ pub fn propose(manifests: &Manifests<'_>) -> Vec<Row> {
 /// The ports that a container answers on.
 fn ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &'a Value) -> BTreeSet<u16> {
     let mut ports: BTreeSet<u16> = container_ports(container).map(|(_, port)| port).collect();
-    // Ports that no container lists are most likely those of the one that does the work.
+    // Ports that no container declares most likely belong to the main container.
     if stores::main(manifests, workload) == Some(container) {
         let listed: Vec<u16> = workload.listed_ports().into_iter().map(|(_, port)| port).collect();
         let all = manifests.ports(workload).into_iter().map(|(_, port)| port);
@@ -119,7 +119,7 @@ fn ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &'a 
 /// A container of a workload, by the workload's kind, namespace and name, and its own.
 pub type ContainerId = [String; 4];
 
-/// The ports that each container of these objects answers on, as far as the objects say.
+/// The ports that each container of these objects serves, as far as the objects show.
 pub fn answering_ports(objects: &[Value]) -> BTreeMap<ContainerId, BTreeSet<u16>> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_in_the_name_of_an_official_image_is_recognised() {
+    fn a_typo_in_an_official_image_name_is_recognised() {
         for (image, meant) in [
             ("ngnix:1.25", Some("nginx")),
             ("reddis:7", Some("redis")),

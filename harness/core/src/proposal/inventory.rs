@@ -6,9 +6,9 @@ use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use serde_json::{Value, json};
 
-const SCALED: &str = "An autoscaler keeps so many.";
+const SCALED: &str = "The autoscaler's minimum replica count.";
 
-/// The entry of a workload, with all that the manifests say of it.
+/// A workload's full entry, with everything that the manifests specify.
 pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
     let main = stores::main(manifests, workload).unwrap_or(&Value::Null);
     let claims = &workload.manifest.object["spec"]["volumeClaimTemplates"];
@@ -17,7 +17,7 @@ pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
         .with("storage", claims[0]["spec"]["resources"]["requests"]["storage"].clone())
 }
 
-/// No more than scenarios need to find its pods and, where `is_reached`, to connect to them.
+/// A minimal entry: enough for scenarios to find the pods and, if `is_reached`, to connect to them.
 pub fn short_row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool) -> Row {
     let row = named(workload, manifests);
     if is_reached { reached(row, workload, manifests) } else { row }
@@ -26,8 +26,8 @@ pub fn short_row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reac
 fn named<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
     let store = stores::known(manifests, workload).map(|found| &found.container["name"]);
     let main = stores::main(manifests, workload).unwrap_or(&Value::Null);
-    // Commands in a store's pod go to the container that is called as the workload, where nothing else is said.
-    let is_told = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
+    // By default, commands in a store's pod run in the container named after the workload.
+    let names_container = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
     let (replicas, is_scaled) = (workload.replicas(), workload.replicas() != workload.stated_replicas());
     Row::new(workload.manifest.origin())
         .asking(is_scaled.then_some(SCALED))
@@ -35,7 +35,7 @@ fn named<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
         .with("kind", workload.kind)
         .with("namespace", workload.namespace)
         .with("labels", json!(workload.labels()))
-        .with("container", if is_told { main["name"].clone() } else { Value::Null })
+        .with("container", if names_container { main["name"].clone() } else { Value::Null })
         .with("replicas", (replicas != 1).then_some(replicas))
 }
 

@@ -1,13 +1,14 @@
-//! A contract proposed from manifests, for a person to confirm. It leaves out what is [expected](crate::expectation) of every
-//! deployment, which runs judge without a word of it. What it adds is unconfirmed and says so: its promises, figures that are
-//! invented, its network with peers and rows carry `unconfirmed: true`, by which they are looked at and told but decide nothing.
+//! A contract proposed from manifests, for a person to confirm. It omits the [expectations](crate::expectation) of
+//! every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`: promises, example
+//! limits, and the network with its peers and rows. Such entries are checked and reported, but do not affect the
+//! verdict.
 //!
-//! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets, and what they keep
-//! - [`stores`]: data stores that are known by their images, and their quorums
+//! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
+//! - [`stores`]: data stores recognised by their images, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
-//! - [`images`]: what runs in place of images that are not at hand
-//! - [`needs`]: what the manifests use and do not have
-//! - [`definitions`]: kinds that are no part of Kubernetes
+//! - [`images`]: stand-ins for unavailable images
+//! - [`needs`]: objects that the manifests use but do not define
+//! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
 //! - [`mod@default_contract`]: the contract of a deployment that has none, which promises nothing
 
@@ -18,8 +19,8 @@ mod images;
 mod inventory;
 mod needs;
 mod network;
-mod patience;
 mod row;
+mod startup_timeout;
 mod stores;
 mod unasked;
 mod undecided;
@@ -39,16 +40,16 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-/// What a proposal is made from.
+/// The names and paths that a proposal is built with.
 #[derive(Debug, Clone, Copy)]
 pub struct Source<'a> {
-    /// What the system is to be called.
+    /// The name of the system.
     pub name: &'a str,
-    /// What the overlay is to be called.
+    /// The name of the overlay.
     pub overlay: &'a str,
     /// The overlay, relative to the contract.
     pub path: &'a str,
-    /// Where definitions of foreign kinds will be, relative to the contract.
+    /// The path for definitions of third-party kinds, relative to the contract.
     pub definitions: &'a str,
 }
 
@@ -57,21 +58,21 @@ pub struct Source<'a> {
 pub struct Proposal {
     /// The text of the contract.
     pub text: String,
-    /// Definitions of kinds that are no part of Kubernetes and that the manifests do not define.
+    /// Definitions of third-party kinds that the manifests do not define.
     pub definitions: Vec<Value>,
-    /// What of the manifests the contract lacks, in its order.
+    /// Parts of the manifests that the contract omits, in contract order.
     pub left_out: Vec<LeftOut>,
 }
 
 /// The promise that quorums and their budgets refer to.
 const DRAIN: &str = "drain";
 
-/// How many workloads there are, by which nothing can be proposed where there are none.
+/// The number of workloads. Without any, nothing can be proposed.
 pub fn workloads(manifests: &[Manifest]) -> usize {
     Manifests::of(manifests).workloads.len()
 }
 
-/// How many objects there are of each kind of which nothing is proposed, since every run judges them without a contract.
+/// Object counts for the kinds that get no proposal because every run judges them without a contract.
 pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
     const KINDS: [&str; 6] =
         ["GRPCRoute", "HTTPRoute", "HorizontalPodAutoscaler", "Ingress", "LimitRange", "ResourceQuota"];
@@ -82,7 +83,7 @@ pub fn judged_anyway(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
     counts
 }
 
-/// The contract that manifests seem to keep.
+/// Proposes the contract that the manifests appear to satisfy.
 pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
     let manifests = Manifests::of(manifests);
     let (budgets, stores, network) =
@@ -96,7 +97,7 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
         promises.push(promise(DRAIN, "Every store keeps its quorum while nodes are drained one after the other"));
     }
     if network.restricts() {
-        promises.push(promise("network", "Only who is listed reaches whom, on the listed ports"));
+        promises.push(promise("network", "Only the listed connections are allowed, on the listed ports"));
     }
 
     let mut text = Draft { text: head(source), left_out: vec![] };
@@ -121,24 +122,24 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
 }
 
 const HEAD: &str = "\
-# Proposed from the manifests of `document`. What is expected of every deployment is judged without being listed: that it
-# starts, stays ready, restarts and drains. Of what is unconfirmed, runs tell what they saw and judge nothing. Correct it by
-# your documentation, then delete `unconfirmed: true`, or confirm all of it with `gauntlet init --accept`.
+# Proposed from the manifests of `document`. Common expectations are judged without being listed: that the deployment
+# starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against
+# your documentation, then delete `unconfirmed: true`, or confirm them all with `gauntlet init --accept`.
 ";
 const IMAGES: &str =
-    "Not at hand, so stand-ins answer on these ports. Where nodes can pull an image, delete its entry.";
+    "These images are not available, so stand-ins answer on their ports. If nodes can pull an image, delete its entry.";
 const OBJECTIVES: &str = "
 # Manifests do not contain these limits, so they are examples: replace them with what you promise.
 objectives:
 ";
 const BACKUPS: &str = "\
-Backups found. Each counts once the way back is written down: its store, the files of one run, and the steps of a restore.";
+Backups found. Each is tested once its restore is described: its store, the files of one run, and the restore steps.";
 
-/// Whether a comment of a proposal only says what to do about unconfirmed entries.
+/// Whether a comment line of a proposal is only advice about unconfirmed entries.
 pub fn is_advice(line: &str) -> bool {
     let words = |text: &str| text.split_whitespace().filter(|word| *word != "#").collect::<Vec<&str>>().join(" ");
     let line = words(line);
-    // Less may be anybody's own words.
+    // A shorter line may be the user's own text.
     let is_sentence = line.split(' ').count() > 2;
     is_sentence && [HEAD, OBJECTIVES].iter().any(|advice| words(advice).contains(&line))
 }
@@ -153,7 +154,8 @@ fn promise(id: &str, says: &str) -> Row {
     Row::new("").with("id", id).with("says", says).with("unconfirmed", true)
 }
 
-/// Budgets of workloads that have a quorum, which a scenario uses up, and those that cannot be right. Every run drains the others.
+/// Keeps budgets of workloads with a quorum, which a scenario exhausts, and invalid budgets. Every run drains the
+/// others anyway.
 fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
     let has_quorum = |budget: &Row| {
         quorums.iter().any(|quorum| quorum.is_on() && quorum.text("workload") == budget.text("workload"))
@@ -162,7 +164,7 @@ fn needed(mut budgets: Vec<Row>, quorums: &[Row]) -> Vec<Row> {
     budgets
 }
 
-/// Ports are for clients of stores, and for the table of the network.
+/// The workload entries. Ports are included only for store clients and the network table.
 fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool) -> Vec<Row> {
     let row = |workload: &Workload<'a>| {
         let is_reached = has_network || stores::known(manifests, workload).is_some();
@@ -173,11 +175,11 @@ fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool) -> Vec<Row> {
     usable.chain(others).collect()
 }
 
-/// Words by which backups are known: by the names of their jobs, or by what those run.
+/// Keywords that identify backups, in job names or in their commands.
 const NAMES: [&str; 3] = ["backup", "snapshot", "dump"];
 const COMMANDS: [&str; 6] = ["pg_dump", "pg_basebackup", "mysqldump", "mongodump", "--rdb", "snapshot save"];
 
-/// Without a way back a backup proves nothing, and that cannot be guessed: all of these are comments.
+/// Backup entries, all commented out: a backup proves nothing without a restore procedure, which cannot be inferred.
 fn backups(manifests: &Manifests<'_>) -> Vec<Row> {
     let is_backup = |workload: &&Workload<'_>| {
         let commands = workload.commands();
@@ -195,7 +197,7 @@ fn backups(manifests: &Manifests<'_>) -> Vec<Row> {
             .with("claim", claim.map_or("CLAIM", |needed| needed.name))
             .with("files", "FILES-{time}")
             .with("restore", json!([]))
-            .off("the store, the files and the way back are not known")
+            .off("the store, the files and the restore steps are not known")
     };
     manifests.workloads.iter().filter(is_backup).map(row).collect()
 }

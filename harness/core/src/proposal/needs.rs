@@ -1,4 +1,4 @@
-//! What the manifests use and do not have: the part of an installation guide that is not manifests.
+//! Prerequisites: objects that the manifests use but do not define, which an installation guide would list.
 
 use super::row::{Draft, Row, flow, one_line, section};
 use crate::lint::credentials;
@@ -8,35 +8,37 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-const KEYS_UNKNOWN: &str = "Its keys are not named. Add them, or move it to `certificates` where it is one.";
+const KEYS_UNKNOWN: &str =
+    "The keys of this Secret are unknown. Add them, or move it to `certificates` if it is a TLS Secret.";
 
 /// A namespace and a name in it.
 type Place<'a> = (&'a str, &'a str);
 
-/// Writes the prerequisites. `definitions` is the file with those of foreign kinds, `further` are Secrets that clients need.
+/// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `further` are Secrets that
+/// clients need.
 pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&str>, further: Vec<Row>) {
     let namespaces: Vec<&str> = manifests.namespaces().into_iter().collect();
     let _ = writeln!(text, "\nprerequisites:\n  namespaces: {}", flow(&json!(namespaces)));
     for (namespace, manifest) in manifests.foreign_namespaces() {
         let origin = one_line(&manifest.origin());
         let whose = match EVERYWHERE.contains(&namespace) {
-            true => "which every cluster has: nothing is to be done",
+            true => "which every cluster has: no action is needed",
             false => {
-                "which looks like somebody else's: add it where the cluster under test lacks it, or applying is refused"
+                "which appears to be externally owned: add it if the cluster under test lacks it, or the apply fails"
             }
         };
         let _ = writeln!(text, "  # {origin} is for the namespace {namespace}, {whose}.");
     }
     if let Some(path) = definitions {
-        let row = Row::new("").with("path", path).with("from", "whoever defines these kinds in a real cluster");
+        let row = Row::new("").with("path", path).with("from", "the add-on that defines these kinds in a real cluster");
         let comment =
-            "Kinds that are no part of Kubernetes: anything is accepted in objects of them, and nothing acts on it.";
+            "Third-party kinds: their objects are accepted without validation, and no controller acts on them.";
         section(text, "  ", "crds", comment, &[row]);
     }
     let secrets: Vec<Row> = secrets(manifests).into_iter().chain(further).collect();
-    section(text, "  ", "secrets", "Not in the manifests. Random values are made anew in every run.", &secrets);
+    section(text, "  ", "secrets", "Not in the manifests. Random values are generated for every run.", &secrets);
     let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
-    section(text, "  ", "claims", "Used and not in the manifests; how large they are is invented.", &claims);
+    section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
     for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
         let _ = writeln!(
             text,
@@ -45,17 +47,17 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     }
     for manifest in manifests.all.iter().filter(|manifest| has_pods(manifest)) {
         let origin = one_line(&manifest.origin());
-        text.leave_out(&origin, "it has pods and is of no kind that a contract knows: nothing looks at them");
-        let _ = writeln!(text, "  # {origin} has pods and is of no kind that a contract knows: nothing looks at them.");
+        text.leave_out(&origin, "it has pods, but contracts do not support its kind: they are not checked");
+        let _ = writeln!(text, "  # {origin} has pods, but contracts do not support its kind: they are not checked.");
     }
     for manifest in &manifests.nameless {
         let origin = one_line(&manifest.origin());
-        let _ = writeln!(text, "  # {origin} cannot be applied, so nothing is said of it: give it `metadata.name`.");
+        let _ = writeln!(text, "  # {origin} cannot be applied, so it is left out: give it `metadata.name`.");
     }
     for (namespace, name, user) in missing_accounts(manifests) {
         let _ = writeln!(
             text,
-            "  # ServiceAccount {namespace}/{name} is used by {user} and not in the manifests: add it to the overlay, or no pod is made."
+            "  # ServiceAccount {namespace}/{name} is used by {user} and not in the manifests: add it to the overlay, or no pod is created."
         );
     }
 }
@@ -73,14 +75,14 @@ pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
     missing.into_iter().map(secret).collect()
 }
 
-/// Whether it is like a workload and none of the known kinds.
+/// Whether an object has pods but is not of a known workload kind.
 fn has_pods(manifest: &Manifest) -> bool {
     let specs = ["/spec/template/spec/containers", "/spec/containers"];
     Workload::of(manifest).is_none()
         && specs.iter().any(|path| manifest.object.pointer(path).is_some_and(Value::is_array))
 }
 
-/// Those of a kind that pods need and that the manifests do not have, with who needs them and the keys that are named.
+/// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.
 fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<Place<'a>, (String, BTreeSet<&'a str>)> {
     let mut missing: BTreeMap<Place<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
     for workload in &manifests.workloads {

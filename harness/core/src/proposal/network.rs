@@ -1,5 +1,5 @@
 //! NetworkPolicies as rows of a table. A contract must not be derived from the policies under test, so no row counts until
-//! a person has held it against the documentation.
+//! a person has checked it against the documentation.
 
 mod parties;
 mod peers;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// What the policies amount to.
+/// The network table proposed from the policies.
 #[derive(Default)]
 pub struct Proposed {
     restricted_ingress: BTreeSet<String>,
@@ -22,9 +22,9 @@ pub struct Proposed {
     peers: Peers,
     ingress: Vec<Row>,
     egress: Vec<Row>,
-    /// What was not understood of the others: nothing is denied by it.
+    /// Rows for rules that were not understood; they deny nothing.
     open: Vec<Row>,
-    /// What has no row: the policy, and what of it.
+    /// Parts of policies that have no row: the policy, and the part.
     not_understood: Vec<(String, String)>,
 }
 
@@ -35,15 +35,15 @@ enum Direction {
 }
 
 const METADATA_QUESTION: &str =
-    "The block leaves out private addresses and not 169.254.0.0/16. Is the cloud's metadata service meant?";
+    "The ipBlock excludes private addresses but not 169.254.0.0/16. Is access to the cloud metadata service intended?";
 
 pub fn propose(manifests: &Manifests<'_>) -> Proposed {
     let names = manifests.workloads.iter().map(|workload| workload.name);
-    let mut guess = Proposed { peers: Peers::beside(names), ..Proposed::default() };
+    let mut proposed = Proposed { peers: Peers::beside(names), ..Proposed::default() };
     for policy in manifests.of_kind("NetworkPolicy") {
-        guess.policy(manifests, policy);
+        proposed.policy(manifests, policy);
     }
-    guess
+    proposed
 }
 
 /// Ports of a rule by protocol; no port means every one.
@@ -53,22 +53,22 @@ struct Ports {
     protocols: BTreeSet<&'static str>,
 }
 
-/// What a rule says of one destination.
+/// A rule's ports for one destination.
 #[derive(Default)]
-struct Said {
+struct RulePorts {
     ports: Ports,
     /// Ports that no row can list.
     unclear: Vec<String>,
 }
 
-/// A rule of a policy and whom it is about.
+/// A rule of a policy and the workloads that it applies to.
 #[derive(Clone, Copy)]
 struct Rule<'r, 'm, 'a> {
     policy: &'r Manifest,
     rule: &'r Value,
     selected: &'r [&'m Workload<'a>],
-    /// The peer that every pod of the namespace is, where all are meant.
-    everybody: Option<&'r str>,
+    /// The peer that represents every pod of the namespace, if the policy selects all of them.
+    all_pods: Option<&'r str>,
     direction: Direction,
 }
 
@@ -86,13 +86,13 @@ impl Proposed {
         }
         let selector = &spec["podSelector"];
         let is_for_all = labels(selector).is_null() && list(selector, "matchExpressions").next().is_none();
-        let everybody = is_for_all.then(|| self.peers.name(policy, policy.namespace(), Value::Null));
-        let everybody = everybody.as_deref();
+        let all_pods = is_for_all.then(|| self.peers.name(policy, policy.namespace(), Value::Null));
+        let all_pods = all_pods.as_deref();
         let says = |kind: &str| list(spec, "policyTypes").any(|known| known == kind);
-        let unsaid = spec["policyTypes"].is_null();
+        let has_no_types = spec["policyTypes"].is_null();
         for (direction, applies, rules, peers) in [
-            (Direction::Ingress, unsaid || says("Ingress"), "ingress", "from"),
-            (Direction::Egress, says("Egress") || (unsaid && !spec["egress"].is_null()), "egress", "to"),
+            (Direction::Ingress, has_no_types || says("Ingress"), "ingress", "from"),
+            (Direction::Egress, says("Egress") || (has_no_types && !spec["egress"].is_null()), "egress", "to"),
         ] {
             if !applies {
                 continue;
@@ -101,9 +101,9 @@ impl Proposed {
                 Direction::Ingress => &mut self.restricted_ingress,
                 Direction::Egress => &mut self.restricted_egress,
             };
-            restricted.extend(selected.iter().map(|workload| workload.name).chain(everybody).map(str::to_owned));
+            restricted.extend(selected.iter().map(|workload| workload.name).chain(all_pods).map(str::to_owned));
             for rule in list(spec, rules) {
-                let rule = Rule { policy, rule, selected: &selected, everybody, direction };
+                let rule = Rule { policy, rule, selected: &selected, all_pods, direction };
                 self.rule(manifests, rule, &rule.rule[peers]);
             }
         }
@@ -130,7 +130,7 @@ impl Proposed {
     ) {
         let here = || {
             let workloads = rule.selected.iter().map(|workload| Party::Workload(workload));
-            workloads.chain(rule.everybody.map(named))
+            workloads.chain(rule.all_pods.map(named))
         };
         let (from, to): (Vec<Party<'_, 'a>>, Vec<Party<'_, 'a>>) = match rule.direction {
             Direction::Ingress => (parties, here().collect()),
@@ -139,16 +139,16 @@ impl Proposed {
         let from: Vec<String> = from.iter().map(Party::name).collect();
         let mut by_ports: BTreeMap<Ports, Vec<String>> = BTreeMap::new();
         for party in &to {
-            let Some(said) = self.said(manifests, rule, party) else { continue };
-            if !said.unclear.is_empty() {
-                let (why, every) = (said.unclear.join(", "), Ports::default());
+            let Some(rule_ports) = self.rule_ports(manifests, rule, party) else { continue };
+            if !rule_ports.unclear.is_empty() {
+                let (why, every) = (rule_ports.unclear.join(", "), Ports::default());
                 self.row(rule, (&from, &[party.name()]), &every, Some(&why));
             }
-            if said.unclear.is_empty() || !said.ports.numbers.is_empty() {
-                by_ports.entry(said.ports).or_default().push(party.name());
+            if rule_ports.unclear.is_empty() || !rule_ports.ports.numbers.is_empty() {
+                by_ports.entry(rule_ports.ports).or_default().push(party.name());
             }
         }
-        for (ports, to) in by_ports.into_iter().flat_map(|(ports, to)| apart(&ports, to)) {
+        for (ports, to) in by_ports.into_iter().flat_map(|(ports, to)| split_off_metadata(&ports, to)) {
             if !to.is_empty() {
                 self.row(rule, (&from, &to), &ports, unclear);
             }
@@ -185,26 +185,31 @@ impl Proposed {
         .push(row);
     }
 
-    /// What a rule says of one destination; nothing where none of its ports is one of it.
-    fn said(&mut self, manifests: &Manifests<'_>, rule: Rule<'_, '_, '_>, to: &Party<'_, '_>) -> Option<Said> {
-        let mut said = Said::default();
+    /// A rule's ports for one destination; `None` if the destination has none of them.
+    fn rule_ports(
+        &mut self,
+        manifests: &Manifests<'_>,
+        rule: Rule<'_, '_, '_>,
+        to: &Party<'_, '_>,
+    ) -> Option<RulePorts> {
+        let mut rule_ports = RulePorts::default();
         let asked: Vec<&Value> = list(rule.rule, "ports").collect();
         for port in &asked {
             let (numbers, is_clear) = to.ports(manifests, port);
             let what = || format!("port {} of {}", flow(port), to.name());
             if !numbers.is_empty() {
-                said.ports.numbers.extend(numbers);
-                said.ports.protocols.insert(if port["protocol"] == "UDP" { "udp" } else { "tcp" });
+                rule_ports.ports.numbers.extend(numbers);
+                rule_ports.ports.protocols.insert(if port["protocol"] == "UDP" { "udp" } else { "tcp" });
             } else if is_clear {
                 let note = (rule.policy.origin(), what());
                 self.not_understood.extend((!self.not_understood.contains(&note)).then_some(note));
             }
             if !is_clear {
-                said.unclear.push(what());
+                rule_ports.unclear.push(what());
             }
         }
-        let is_something = asked.is_empty() || !said.ports.numbers.is_empty() || !said.unclear.is_empty();
-        is_something.then_some(said)
+        let is_something = asked.is_empty() || !rule_ports.ports.numbers.is_empty() || !rule_ports.unclear.is_empty();
+        is_something.then_some(rule_ports)
     }
 
     /// The table, for a person to confirm row by row.
@@ -218,8 +223,8 @@ impl Proposed {
         }
         for (policy, what) in &self.not_understood {
             let (policy, what) = (one_line(policy), one_line(what));
-            text.leave_out(&policy, format!("add a row if one is meant: {what}"));
-            let _ = writeln!(text, "# Not understood, so add a row if one is meant: {policy}: {what}");
+            text.leave_out(&policy, format!("add a row if needed: {what}"));
+            let _ = writeln!(text, "# Not understood, so add a row if needed: {policy}: {what}");
         }
         text.push_str("network:\n  promise: network\n  unconfirmed: true\n");
         let lists = [("restrictedIngress", &self.restricted_ingress), ("restrictedEgress", &self.restricted_egress)];
@@ -230,20 +235,23 @@ impl Proposed {
         section(text, "  ", "ingress", "", &self.ingress);
         section(text, "  ", "egress", "", &self.egress);
         if !self.open.is_empty() {
-            text.leave_out("rules of NetworkPolicies", "they are not understood, stand under `open` and deny nothing");
+            text.leave_out(
+                "rules of NetworkPolicies",
+                "they are not understood, so they are listed under `open` and deny nothing",
+            );
         }
         section(text, "  ", "open", OPEN, &self.open);
     }
 }
 
 const COMMENT: &str = "\
-Read from the policies themselves: hold each row against your documentation. Once table and promise are confirmed, what
-no row covers is denied, and what an unconfirmed row covers is left open.";
+Derived from the policies: check each row against your documentation. Once table and promise are confirmed, traffic that
+no row covers is denied, and traffic that an unconfirmed row covers is left open.";
 const OPEN: &str = "\
-Not understood: nothing that they cover is denied while they are unconfirmed. Put rows of your own in their place.";
+Not understood: nothing that they cover is denied while they are unconfirmed. Replace them with your own rows.";
 
-/// The metadata service is seldom meant, so it is confirmed or deleted alone.
-fn apart(ports: &Ports, to: Vec<String>) -> Vec<(Ports, Vec<String>)> {
+/// Gives the metadata service its own row: access is seldom intended, so it is confirmed or deleted separately.
+fn split_off_metadata(ports: &Ports, to: Vec<String>) -> Vec<(Ports, Vec<String>)> {
     let (metadata, others): (Vec<String>, Vec<String>) = to.into_iter().partition(|party| party == METADATA);
     vec![(ports.clone(), others), (ports.clone(), metadata)]
 }

@@ -1,24 +1,24 @@
-//! Entries as people write them: YAML in as few lines as it takes.
+//! Writes contract entries as compact, readable YAML.
 
 use serde_json::Value;
 use std::fmt::Write as _;
 
-/// As wide as the comments of a proposal.
+/// The line width, which matches the comments of a proposal.
 const WIDTH: usize = 120;
 
-/// A contract as it is written, and what of the manifests it lacks.
+/// The contract text being written, and the parts of the manifests that it omits.
 #[derive(Debug, Default)]
 pub struct Draft {
     pub text: String,
     pub left_out: Vec<LeftOut>,
 }
 
-/// Something of the manifests that a proposed contract lacks, and why.
+/// A part of the manifests that a proposed contract omits, with the reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeftOut {
-    /// Of the contract, where it says so; counted from 1.
+    /// The contract line that notes the omission; counted from 1.
     pub line: usize,
-    /// The object that it is about, with its file.
+    /// The affected object, with its file.
     pub object: String,
     pub reason: String,
 }
@@ -28,7 +28,7 @@ impl Draft {
         self.text.push_str(text);
     }
 
-    /// Notes that the next line says what is left out.
+    /// Records an omission, which the next line of text describes.
     pub fn leave_out(&mut self, object: impl Into<String>, reason: impl Into<String>) {
         let line = self.text.lines().count() + 1;
         self.left_out.push(LeftOut { line, object: object.into(), reason: reason.into() });
@@ -47,9 +47,9 @@ pub struct Row {
     /// The object that it was proposed from.
     from: String,
     fields: Vec<(&'static str, Value)>,
-    /// What a person should ask himself about it.
+    /// A comment for the reviewer of the entry.
     question: Option<&'static str>,
-    /// Why it is only a comment.
+    /// Why the entry is commented out.
     off: Option<String>,
 }
 
@@ -58,7 +58,7 @@ impl Row {
         Self { from: from.into(), fields: vec![], question: None, off: None }
     }
 
-    /// Adds a key; nothing where there is no value.
+    /// Adds a key, unless the value is null.
     pub fn with(mut self, key: &'static str, value: impl Into<Value>) -> Self {
         let value = value.into();
         if !value.is_null() {
@@ -67,17 +67,17 @@ impl Row {
         self
     }
 
-    /// Adds what a person should ask himself about it.
+    /// Adds a comment for the reviewer.
     pub fn asking(self, question: Option<&'static str>) -> Self {
         Self { question, ..self }
     }
 
-    /// Makes it a comment: it cannot be right as it is, and a person has to decide.
+    /// Comments the entry out: it cannot be right as it is, and a person has to decide.
     pub fn off(self, why: impl Into<String>) -> Self {
         Self { off: Some(why.into()), ..self }
     }
 
-    /// The same, where there is a reason.
+    /// Comments the entry out if there is a reason.
     pub fn off_if(self, why: Option<String>) -> Self {
         match why {
             Some(why) => self.off(why),
@@ -85,7 +85,7 @@ impl Row {
         }
     }
 
-    /// The entry alone.
+    /// The entry's fields, without comments.
     pub fn into_value(self) -> Value {
         self.fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
     }
@@ -95,7 +95,8 @@ impl Row {
         self.fields.iter().find(|(known, _)| *known == key)?.1.as_str()
     }
 
-    /// In YAML's flow style. The mark of what is unconfirmed stays beside another key, so that taking it away leaves YAML.
+    /// The entry in YAML flow style. `unconfirmed` stays on a line with another key, so that removing it leaves valid
+    /// YAML.
     fn in_few_lines(&self, indent: &str) -> String {
         let (mut text, mut line) = (String::new(), format!("{indent}- {{"));
         for (place, (key, value)) in self.fields.iter().enumerate() {
@@ -115,7 +116,7 @@ impl Row {
         self.off.is_none()
     }
 
-    /// The object that it is made from, or its own name.
+    /// The entry's source object, or else its own name.
     fn subject(&self) -> String {
         match self.fields.first() {
             Some((_, name)) if self.from.is_empty() => flow(name),
@@ -136,7 +137,7 @@ impl Row {
     }
 }
 
-/// Rows under their key; nothing where there are none. A key of which every row is a comment is one too.
+/// Writes rows under their key, or nothing if there are none. If every row is commented out, so is the key.
 pub fn section(text: &mut Draft, indent: &str, key: &str, comment: &str, rows: &[Row]) {
     if rows.is_empty() {
         return;
@@ -151,7 +152,7 @@ pub fn section(text: &mut Draft, indent: &str, key: &str, comment: &str, rows: &
     }
 }
 
-/// A comment ends with its line, whatever names it repeats.
+/// Replaces control characters, so that names cannot break out of a comment line.
 pub fn one_line(text: &str) -> String {
     text.replace(|c: char| c.is_control(), " ")
 }
@@ -186,7 +187,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_is_written_is_read_back_the_same() {
+    fn flow_values_are_read_back_the_same() {
         for value in [
             json!({"a b": ["c", "d, e", "f: g", "#h", "", "no", "Yes", "1", "1.5", "~", "x y ", " z", "../p", ".5"]}),
             json!({"app.kubernetes.io/name": "n", "port": 80, "deep": {"list": [{"x": true}]}, "quote\"s": "a\\b\n"}),

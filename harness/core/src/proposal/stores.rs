@@ -1,5 +1,4 @@
-//! Data stores that are known by their images and settings, how many members of each are a quorum, and what their clients
-//! would have to be told.
+//! Data stores recognised by their images and settings: their quorums, and the connection settings for their clients.
 
 mod known;
 mod patroni;
@@ -19,13 +18,13 @@ use postgres::Login;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The time after which nodes of a Redis Cluster take one for lost when nobody says otherwise.
+/// The default `cluster-node-timeout`, after which Redis Cluster nodes consider a peer failed.
 pub const NODE_TIMEOUT_MS: u64 = 15_000;
 
-/// How often JetStream writes to disk when nobody says otherwise.
+/// JetStream's default `sync_interval`: how often it syncs to disk.
 pub const SYNC_INTERVAL: &str = "2m";
 
-/// What is guessed of stores.
+/// The proposed entries for stores.
 #[derive(Default)]
 pub struct Proposed {
     pub stores: Vec<Row>,
@@ -34,29 +33,29 @@ pub struct Proposed {
     pub consensus: Vec<Row>,
     /// Prerequisites that clients need.
     pub secrets: Vec<Row>,
-    /// Ids, and what they say.
+    /// The id and text of each promise.
     pub promises: Vec<(String, String)>,
 }
 
 pub fn propose(manifests: &Manifests<'_>) -> Proposed {
-    let mut guess = Proposed::default();
+    let mut proposed = Proposed::default();
     for workload in &manifests.workloads {
         if let Some(found) = known(manifests, workload) {
-            guess.quorum(manifests, workload, &found);
-            guess.store(manifests, workload, &found);
+            proposed.quorum(manifests, workload, &found);
+            proposed.store(manifests, workload, &found);
         }
     }
-    guess
+    proposed
 }
 
-/// Databases of several PostgreSQL servers of which Patroni makes one the primary, as a contract that promises nothing says them, and
-/// Secrets that their clients need. `stands_in` says that images which are not at hand are replaced.
+/// Patroni-managed PostgreSQL clusters as contract entries without promises, and the Secrets that their clients need.
+/// With `stands_in`, unavailable images are replaced by stand-ins.
 pub fn replicated(manifests: &Manifests<'_>, stands_in: bool) -> (Vec<Value>, Vec<Value>) {
-    let mut guess = Proposed::default();
+    let mut proposed = Proposed::default();
     for workload in &manifests.workloads {
         let found = known(manifests, workload).filter(|found| known::is_postgres(found.container));
         if let Some(found) = found.filter(|found| patroni::decides(workload, found.container)) {
-            guess.postgres(manifests, workload, &found, stands_in);
+            proposed.postgres(manifests, workload, &found, stands_in);
         }
     }
     let without_promise = |row: Row| {
@@ -66,11 +65,11 @@ pub fn replicated(manifests: &Manifests<'_>, stands_in: bool) -> (Vec<Value>, Ve
         }
         value
     };
-    let stores = guess.stores.into_iter().filter(Row::is_on).map(without_promise);
-    (stores.collect(), guess.secrets.into_iter().map(Row::into_value).collect())
+    let stores = proposed.stores.into_iter().filter(Row::is_on).map(without_promise);
+    (stores.collect(), proposed.secrets.into_iter().map(Row::into_value).collect())
 }
 
-/// Why a known store cannot go on once its budgets are used up; nothing where it can, or has no budget.
+/// Why a known store loses its quorum once its budgets are exhausted; `None` if it does not, or has no budget.
 pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<MistakeKind> {
     let found = known(manifests, workload).filter(|found| !matches!(found.known, Known::Unclear(_)))?;
     let replicas = workload.replicas();
@@ -80,8 +79,8 @@ pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Opt
     Some(MistakeKind::NoQuorum { workload, leaving: replicas - floor, replicas, because })
 }
 
-/// What clients ask of the Services of stores whose protocol they speak, as a contract says it. `stands_in` says that images which are
-/// not at hand are replaced.
+/// Contract endpoints for the Services of stores whose protocol clients support. With `stands_in`, unavailable images
+/// are replaced by stand-ins.
 pub fn endpoints(manifests: &Manifests<'_>, stands_in: bool) -> Vec<Value> {
     let mut asked = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
@@ -104,7 +103,8 @@ pub fn endpoints(manifests: &Manifests<'_>, stands_in: bool) -> Vec<Value> {
     asked
 }
 
-/// Services of these objects, by namespace and name, whose pods are servers of a known store: its clients try again by themselves.
+/// Namespaces and names of the Services whose pods are servers of a known store. Clients of such stores retry by
+/// themselves.
 pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -113,66 +113,66 @@ pub fn services_of_stores(objects: &[Value]) -> BTreeSet<(String, String)> {
     services.map(|service| (service.namespace().to_owned(), service.name().to_owned())).collect()
 }
 
-/// Whether its main container is a store: a cache beside an application makes none of it.
+/// Whether a workload's main container is a store. A cache sidecar does not count.
 pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
     main(manifests, workload).is_some_and(known::is_store)
 }
 
-/// The Job that makes a cluster of the members.
+/// The Job that forms a cluster from the members.
 fn init_job<'m, 'a>(manifests: &'m Manifests<'a>, workload: &Workload<'a>) -> Option<&'m Workload<'a>> {
     let jobs = manifests.workloads.iter().filter(|job| job.kind == "Job" && job.namespace == workload.namespace);
     jobs.into_iter().find(|job| {
-        let said = Settings::of(manifests, job).text;
-        said.contains("cluster create") && said.contains(workload.name)
+        let job_settings = Settings::of(manifests, job).text;
+        job_settings.contains("cluster create") && job_settings.contains(workload.name)
     })
 }
 
 fn replicas_per_primary(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u64 {
-    let said = init_job(manifests, workload).map(|job| Settings::of(manifests, job));
-    let number = said.as_ref().and_then(|said| said.word_after("cluster-replicas"));
+    let job_settings = init_job(manifests, workload).map(|job| Settings::of(manifests, job));
+    let number = job_settings.as_ref().and_then(|job_settings| job_settings.word_after("cluster-replicas"));
     number.and_then(|number| number.parse().ok()).unwrap_or(1)
 }
 
-/// Why no client of ours reaches the real program.
+/// Why Gauntlet's clients cannot reach the real program.
 fn replaced(container: &Value) -> Option<String> {
     let image = container["image"].as_str().unwrap_or_default();
     (!super::images::is_at_hand(image)).then(|| {
-        format!("a stand-in runs in place of {image}: take that away and the marks off where it can be pulled")
+        format!("a stand-in runs in place of {image}: if the image can be pulled, remove the stand-in and uncomment this entry")
     })
 }
 
-/// Why clients of ours cannot use a store as it was guessed.
+/// Why Gauntlet's clients cannot use a store as proposed.
 fn obstacle(settings: &str, container: &Value) -> Option<String> {
     let wanted = ["requirepass", "tls-port", "authorization", "tls {", "tls:"];
     let wants: Vec<&str> = wanted.into_iter().filter(|word| settings.contains(word)).collect();
     replaced(container).or_else(|| {
         (!wants.is_empty()).then(|| {
             format!(
-                "its settings have {}: add `password` and `clientTls`, then take the marks off",
+                "its settings have {}: add `password` and `clientTls`, then uncomment this entry",
                 wants.join(" and ")
             )
         })
     })
 }
 
-/// Why what a single server acknowledges may go with its pod.
-fn forgets(workload: &Workload<'_>, writes_log: bool) -> Option<String> {
+/// Why a single server may lose acknowledged writes with its pod.
+fn data_loss_reason(workload: &Workload<'_>, writes_log: bool) -> Option<String> {
     let has_templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
     let has_claim = has_templates || workload.needs().iter().any(|needed| needed.kind == "PersistentVolumeClaim");
     match (writes_log, has_claim) {
         (false, _) => {
-            Some("without `appendonly yes` it may lose what it acknowledged, so nothing is promised".to_owned())
+            Some("without `appendonly yes` it may lose acknowledged writes, so nothing is promised".to_owned())
         }
-        (true, false) => Some("it has no volume claim, so its data goes with its pod".to_owned()),
+        (true, false) => Some("it has no volume claim, so its data is lost with its pod".to_owned()),
         (true, true) => None,
     }
 }
 
-fn keeps(workload: &Workload<'_>) -> String {
-    format!("What {} acknowledged stays", workload.name)
+fn durability_promise(workload: &Workload<'_>) -> String {
+    format!("Writes that {} acknowledged are not lost", workload.name)
 }
 
-fn takes_over(workload: &Workload<'_>) -> String {
+fn failover_promise(workload: &Workload<'_>) -> String {
     format!("A replica of {} takes over from a lost primary, and data stays available", workload.name)
 }
 
@@ -182,7 +182,7 @@ struct Access {
     members: Vec<String>,
     /// The Service.
     host: String,
-    /// Why they do not.
+    /// Why clients cannot reach the members.
     off: Option<String>,
 }
 
@@ -222,7 +222,7 @@ impl Proposed {
         };
         self.quorums.push(row.off_if(unclear.or_else(|| {
             low.map(|floor| {
-                format!("a PodDisruptionBudget lets it go down to {floor}, so one of the two is not what is meant")
+                format!("a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the budget or this quorum is wrong")
             })
         })));
     }
@@ -255,7 +255,7 @@ impl Proposed {
         let off = obstacle(&settings.text, found.container)
             .or_else(|| contradiction(&found.known, replicas))
             .or(access.off)
-            .or_else(|| forgets(workload, append_only || !is_redis).filter(|_| objective.is_none()));
+            .or_else(|| data_loss_reason(workload, append_only || !is_redis).filter(|_| objective.is_none()));
         let promise = off.is_none().then(|| format!("{}.{}", objective.unwrap_or("store"), workload.name));
         let row = Row::new(workload.manifest.origin())
             .with("name", workload.name)
@@ -268,7 +268,7 @@ impl Proposed {
             .with("promise", promise.clone());
         self.stores.push(row.off_if(off));
         match (promise, objective) {
-            (Some(id), None) => self.promises.push((id, keeps(workload))),
+            (Some(id), None) => self.promises.push((id, durability_promise(workload))),
             (Some(id), Some(_)) if is_redis => self.failover(workload, id, node_timeout_ms(&settings)),
             (Some(id), Some(_)) => self.consensus(workload, id),
             (None, _) => {}
@@ -285,9 +285,9 @@ impl Proposed {
         };
         let off = replaced(found.container)
             .filter(|_| stands_in)
-            .or_else(|| endpoint.is_none().then(|| "which of its members is the primary cannot be told".to_owned()))
+            .or_else(|| endpoint.is_none().then(|| "cannot determine which member is the primary".to_owned()))
             .or(access.off.filter(|_| !is_replicated))
-            .or_else(|| forgets(workload, true).filter(|_| !is_replicated))
+            .or_else(|| data_loss_reason(workload, true).filter(|_| !is_replicated))
             .or_else(|| login.as_ref().err().cloned());
         let (kind, password, secret) = match login {
             Ok(Login { database, user, password, secret }) => {
@@ -309,13 +309,13 @@ impl Proposed {
         self.stores.push(row.off_if(off));
         match promise {
             Some(id) if is_replicated => self.failover_of_postgres(manifests, workload, id),
-            promise => self.promises.extend(promise.map(|id| (id, keeps(workload)))),
+            promise => self.promises.extend(promise.map(|id| (id, durability_promise(workload)))),
         }
     }
 
     fn failover_of_postgres(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, id: String) {
         let is_synchronous = Settings::of(manifests, workload).has("synchronous.mode: true");
-        // Longer than a lease of 30 s and the next look at it, which is what Patroni does when nobody says otherwise.
+        // Longer than Patroni's default 30 s lease plus its next check.
         let row = Row::new(workload.manifest.origin())
             .with("store", workload.name)
             .with("budget", json!({"atMost": "60s"}))
@@ -324,13 +324,13 @@ impl Proposed {
             .with("rejoinWithin", "2m")
             .with("promise", id.clone())
             .with("unconfirmed", true);
-        self.promises.push((id, takes_over(workload)));
+        self.promises.push((id, failover_promise(workload)));
         self.failover.push(row);
     }
 
     fn failover(&mut self, workload: &Workload<'_>, id: String, timeout_ms: u64) {
-        let says = takes_over(workload);
-        // What factor and `plus` come to is not to be cut short, however late a lost node is noticed.
+        let says = failover_promise(workload);
+        // `atMost` must not cap the sum of the factor and `plus`, however long the node timeout is.
         let at_most = timeout_ms.saturating_mul(2).saturating_add(2_000).div_ceil(1_000).max(15);
         let row = Row::new(workload.manifest.origin())
             .with("store", workload.name)
@@ -345,8 +345,10 @@ impl Proposed {
     }
 
     fn consensus(&mut self, workload: &Workload<'_>, id: String) {
-        let says =
-            format!("{} goes on without one of its members, and acknowledges nothing without most", workload.name);
+        let says = format!(
+            "{} keeps serving without one of its members, and acknowledges nothing without a majority",
+            workload.name
+        );
         let row = Row::new(workload.manifest.origin())
             .with("store", workload.name)
             .with("resume", json!({"elections": 2, "plus": "4s", "atMost": "30s"}))
@@ -360,30 +362,30 @@ impl Proposed {
     }
 }
 
-/// After how long without an answer nodes of a Redis Cluster take one for lost.
+/// The time without a response after which Redis Cluster nodes consider a peer failed.
 fn node_timeout_ms(settings: &Settings) -> u64 {
     let stated = settings.directive("cluster-node-timeout").and_then(|text| text.parse().ok());
     stated.unwrap_or(NODE_TIMEOUT_MS)
 }
 
-/// From how many members on it has a quorum, how many that is, and why.
+/// The smallest member count at which a quorum applies, the quorum size, and the reason.
 fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
     let most = replicas / 2 + 1;
     match known {
         Known::Redis | Known::Primary => (2, 1, "one server has the data".to_owned()),
         Known::RedisCluster { .. } => {
-            (3, most, format!("most of {replicas} members must be there to agree on a failover"))
+            (3, most, format!("a majority of {replicas} members must be available to agree on a failover"))
         }
-        Known::Sentinels => (3, most, format!("most of {replicas} sentinels must agree on a failover")),
+        Known::Sentinels => (3, most, format!("a majority of {replicas} sentinels must agree on a failover")),
         Known::JetStream | Known::Voting | Known::Unclear(_) => {
-            (3, most, format!("most of {replicas} members of {program} must agree"))
+            (3, most, format!("a majority of {replicas} members of {program} must agree"))
         }
-        // Which of them share a row cannot be told, so two that are gone may be two of its three copies.
-        Known::Copies => (3, replicas - 1, "most of the three copies that are usual must be there".to_owned()),
+        // Data placement is unknown, so two lost members may hold two of a row's three copies.
+        Known::Copies => (3, replicas - 1, "a majority of the usual three copies must be available".to_owned()),
     }
 }
 
-/// Why the numbers of a store do not make one.
+/// Why the replica count does not fit the kind of store.
 fn contradiction(known: &Known, replicas: u64) -> Option<String> {
     match known {
         Known::RedisCluster { replicas_per_primary } => {
@@ -393,7 +395,7 @@ fn contradiction(known: &Known, replicas: u64) -> Option<String> {
                 format!("{replicas} members are not three or more primaries with {replicas_per_primary} replicas each")
             })
         }
-        Known::Redis if replicas != 1 => Some("who of its members is the primary cannot be told".to_owned()),
+        Known::Redis if replicas != 1 => Some("cannot determine which member is the primary".to_owned()),
         _ => None,
     }
 }

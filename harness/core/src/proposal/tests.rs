@@ -1,4 +1,4 @@
-//! What is proposed from manifests, and that a contract reads it.
+//! Tests of the contract proposed from manifests, including that it parses.
 
 mod network;
 mod stores;
@@ -86,7 +86,7 @@ fn manifests(text: &str) -> Vec<Manifest> {
     objects.into_iter().map(|object| Manifest { object, file: "deploy/all.yaml".to_owned() }).collect()
 }
 
-/// The text, and the contract that it is.
+/// The proposed YAML and the contract parsed from it.
 fn proposed(text: &str) -> (String, Contract) {
     let text = propose(SOURCE, &manifests(text)).text;
     match Contract::parse("system.yaml", &text) {
@@ -96,7 +96,7 @@ fn proposed(text: &str) -> (String, Contract) {
 }
 
 #[test]
-fn what_is_proposed_is_a_contract_and_all_of_it_is_a_guess() {
+fn proposal_is_a_valid_contract_with_only_unconfirmed_promises() {
     let (text, contract) = proposed(SHOP);
     assert_eq!(contract.unconfirmed_promises().count(), contract.promises.len(), "{text}");
     let network = contract.network.as_ref().unwrap();
@@ -111,7 +111,7 @@ fn what_is_proposed_is_a_contract_and_all_of_it_is_a_guess() {
 }
 
 #[test]
-fn entries_say_what_the_manifests_say() {
+fn entries_match_the_manifests() {
     let (text, contract) = proposed(SHOP);
     for line in [
         "  - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 3,",
@@ -156,7 +156,7 @@ fn a_backup_is_pointed_out_and_promises_nothing() {
     assert!(contract.backups.is_empty());
 }
 
-/// A StatefulSet with its Service, and what else is said of it.
+/// A StatefulSet and its Service, followed by the manifests in `further`.
 fn store(name: &str, image: &str, replicas: u64, args: &str, further: &str) -> String {
     format!(
         "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: {name}, namespace: db}}\nspec:\n  replicas: {replicas}\n  \
@@ -174,7 +174,7 @@ fn budget(name: &str, spec: &str) -> String {
 }
 
 #[test]
-fn a_name_that_is_taken_is_told() {
+fn duplicate_workload_name_is_reported() {
     let again = store("db", "etcd:3", 1, "[]", "")
         .replace("StatefulSet", "Deployment")
         .replace("{name: db, namespace: db}\nspec", "{name: db, namespace: other}\nspec");
@@ -184,7 +184,7 @@ fn a_name_that_is_taken_is_told() {
 }
 
 #[test]
-fn names_that_look_like_something_else_are_read_back_as_they_are() {
+fn ambiguous_yaml_scalars_are_quoted() {
     let odd = SHOP
         .replace("name: web, namespace: shop", "name: \"1e3\", namespace: \"on\"")
         .replace("app: web", "app: \"yes\"");
@@ -195,19 +195,19 @@ fn names_that_look_like_something_else_are_read_back_as_they_are() {
 }
 
 #[test]
-fn pods_of_kinds_that_a_contract_does_not_know_are_told() {
+fn unsupported_workload_kinds_are_reported() {
     let rollout = "---\napiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: slow, namespace: shop}\n\
                    spec: {template: {spec: {containers: [{name: c, image: x}]}}}\n";
     let (text, contract) = proposed(&format!("{SHOP}{rollout}"));
     assert!(
-        text.contains("# Rollout slow in deploy/all.yaml has pods and is of no kind that a contract knows"),
+        text.contains("# Rollout slow in deploy/all.yaml has pods, but contracts do not support its kind"),
         "{text}"
     );
     assert_eq!(contract.workloads.len(), 3);
 }
 
 #[test]
-fn manifests_of_nearly_nothing_still_make_a_contract() {
+fn minimal_manifests_yield_a_contract() {
     for text in [
         "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {template: {metadata: {labels: {a: b}}}}}",
         "{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {template: {spec: {containers: [{image: x}]}}}}",
@@ -229,15 +229,15 @@ fn deployment(name: &str, further: &str) -> String {
 }
 
 #[test]
-fn what_a_cluster_would_refuse_by_its_name_is_left_out_and_told() {
-    for (name, told) in [
+fn invalid_workload_names_are_omitted_and_reported() {
+    for (name, comment) in [
         ("\"\"", "# Deployment without a name in deploy/all.yaml cannot be applied"),
-        ("\"{{ .Release.Name }}\"", "# left out: Kubernetes takes no workload that is called \"{{ .Release.Name }}\""),
-        ("\"a\\n  b: c\"", "# left out: Kubernetes takes no workload that is called \"a\\n  b: c\""),
+        ("\"{{ .Release.Name }}\"", "# left out: \"{{ .Release.Name }}\" is not a valid workload name in Kubernetes"),
+        ("\"a\\n  b: c\"", "# left out: \"a\\n  b: c\" is not a valid workload name in Kubernetes"),
     ] {
         let odd = deployment("odd", "").replace("{name: odd, ", &format!("{{name: {name}, "));
         let (text, contract) = proposed(&format!("{}---\n{odd}", deployment("web", "")));
-        assert!(text.contains(told), "{told} is not in\n{text}");
+        assert!(text.contains(comment), "{comment} is not in\n{text}");
         let names: Vec<&str> = contract.workloads.iter().map(|workload| workload.name.value.as_str()).collect();
         assert_eq!(names, ["web"], "{text}");
     }
@@ -245,7 +245,7 @@ fn what_a_cluster_would_refuse_by_its_name_is_left_out_and_told() {
 }
 
 #[test]
-fn an_autoscaler_says_how_many_there_are_at_least() {
+fn autoscaler_sets_the_minimum_replicas() {
     let scaler = |spec: &str| {
         format!(
             "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: s, namespace: a}}\n\
@@ -262,7 +262,7 @@ fn an_autoscaler_says_how_many_there_are_at_least() {
         let all = format!("{}{}{budget}", deployment("web", stated), scaler(spec));
         let (text, contract) = proposed(&all);
         assert_eq!(contract.workloads[0].replicas.value, replicas, "{text}");
-        assert_eq!(text.contains("# An autoscaler keeps so many."), replicas == 3, "{text}");
+        assert_eq!(text.contains("# The autoscaler's minimum replica count."), replicas == 3, "{text}");
         assert!(!text.contains("# left out"), "its budget fits\n{text}");
     }
     let elsewhere = scaler("minReplicas: 3,").replace("namespace: a", "namespace: b");
@@ -270,7 +270,7 @@ fn an_autoscaler_says_how_many_there_are_at_least() {
 }
 
 #[test]
-fn namespaces_of_all_objects_are_made_unless_they_are_somebody_elses() {
+fn namespaces_are_created_unless_externally_owned() {
     let object = |kind: &str, namespace: &str| {
         format!("---\n{{apiVersion: v1, kind: {kind}, metadata: {{name: one, namespace: {namespace}}}}}\n")
     };
@@ -285,11 +285,11 @@ fn namespaces_of_all_objects_are_made_unless_they_are_somebody_elses() {
     let (text, contract) = proposed(&all.concat());
     let names: Vec<&str> = contract.prerequisites.namespaces.iter().map(|name| name.value.as_str()).collect();
     assert_eq!(names, ["a", "cert-manager", "own"]);
-    for told in [
-        "# ServiceMonitor one in deploy/all.yaml is for the namespace monitoring, which looks like somebody else's",
+    for comment in [
+        "# ServiceMonitor one in deploy/all.yaml is for the namespace monitoring, which appears to be externally owned",
         "# RoleBinding one in deploy/all.yaml is for the namespace kube-system, which every cluster has",
     ] {
-        assert!(text.contains(told), "{told} is not in\n{text}");
+        assert!(text.contains(comment), "{comment} is not in\n{text}");
     }
 }
 
@@ -314,7 +314,7 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
 }
 
 #[test]
-fn credentials_that_an_ingress_asks_for_are_made_where_the_manifests_have_none() {
+fn missing_ingress_auth_secret_is_generated() {
     let ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop, annotations: \
                    {nginx.ingress.kubernetes.io/auth-type: basic, nginx.ingress.kubernetes.io/auth-secret: users}}}";
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'a:b'}}";
@@ -327,7 +327,7 @@ fn credentials_that_an_ingress_asks_for_are_made_where_the_manifests_have_none()
 }
 
 #[test]
-fn a_namespace_that_looks_like_somebody_elses_is_made_where_there_is_no_contract() {
+fn externally_owned_namespace_is_created_without_a_contract() {
     let text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: dashboards, namespace: monitoring}}";
     let run = default_contract(SOURCE, &manifests(text), true).unwrap();
     let namespaces = &run.contract.prerequisites.namespaces;
@@ -366,11 +366,11 @@ spec:
 }
 
 #[test]
-fn a_storage_class_of_the_real_cluster_is_made_where_another_stands_in() {
+fn missing_storage_class_is_created_on_a_stand_in_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
     let run = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
-    assert_eq!(run.remarks, ["storage classes that are not in the manifests were made: gp3"]);
+    assert_eq!(run.remarks, ["storage classes that are not in the manifests were created: gp3"]);
     assert_eq!(default_contract(SOURCE, &manifests(text), false).unwrap().objects.len(), 1);
     let pods = |class: &str| {
         format!(
@@ -383,7 +383,7 @@ fn a_storage_class_of_the_real_cluster_is_made_where_another_stands_in() {
 }
 
 #[test]
-fn a_runtime_class_of_the_real_cluster_is_made_unless_the_manifests_bring_others() {
+fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: job}, spec: {runtimeClassName: gvisor, containers: [{name: c, image: i}]}}";
     let class = |name: &str| {
         format!(
@@ -392,14 +392,14 @@ fn a_runtime_class_of_the_real_cluster_is_made_unless_the_manifests_bring_others
     };
     let made = |text: &str, stands_in| {
         let run = default_contract(SOURCE, &manifests(text), stands_in).unwrap();
-        run.remarks.iter().any(|remark| remark == "runtime classes that are not in the manifests were made: gvisor")
+        run.remarks.iter().any(|remark| remark == "runtime classes that are not in the manifests were created: gvisor")
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
     assert_eq!([made(&class("gvisor"), true), made(&class("kata"), true)], [false, false]);
 }
 
 #[test]
-fn a_cache_beside_an_application_makes_no_store_of_its_service() {
+fn cache_sidecar_does_not_make_a_service_a_store() {
     let services = |first: &str, second: &str| {
         let text = format!(
             "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: {{selector: {{matchLabels: {{a: w}}}}, \
@@ -413,7 +413,7 @@ fn a_cache_beside_an_application_makes_no_store_of_its_service() {
 }
 
 #[test]
-fn what_has_no_replicas_is_named_and_not_expected_to_run() {
+fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
     let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 0, selector: {matchLabels: {a: w}}, \
                 template: {metadata: {labels: {a: w}}, spec: {containers: [{name: x, image: redis}]}}}}\n";
     let proposed = default_contract(SOURCE, &manifests(text), true).unwrap();
@@ -422,7 +422,7 @@ fn what_has_no_replicas_is_named_and_not_expected_to_run() {
 }
 
 #[test]
-fn what_only_the_program_decides_is_told_where_a_stand_in_runs() {
+fn behaviour_hidden_by_stand_ins_is_reported() {
     let text = r#"
 apiVersion: apps/v1
 kind: Deployment
@@ -439,13 +439,13 @@ spec:
           lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
 "#;
     let remarks = |stands_in| default_contract(SOURCE, &manifests(text), stands_in).unwrap().remarks;
-    assert_eq!(remarks(true), ["not judged, since stand-ins run: probes by commands (web); lifecycle hooks (web)"]);
+    assert_eq!(remarks(true), ["not judged, since stand-ins run: exec probes (web); lifecycle hooks (web)"]);
     assert!(remarks(false).is_empty());
 }
 
 #[test]
-fn what_a_stand_in_drops_of_hooks_is_told() {
-    for (hooks, is_told) in [
+fn hooks_dropped_by_stand_ins_are_reported() {
+    for (hooks, is_reported) in [
         ("{preStop: {exec: {command: [sh, -c, sleep 5]}}}", false),
         ("{preStop: {sleep: {seconds: 5}}}", false),
         ("{preStop: {exec: {command: [sh, -c, sleep 5 && nginx -s quit]}}}", true),
@@ -458,12 +458,12 @@ fn what_a_stand_in_drops_of_hooks_is_told() {
              {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = default_contract(SOURCE, &manifests(&text), true).unwrap().remarks.join("\n");
-        assert_eq!(remarks.contains("lifecycle hooks (web)"), is_told, "{hooks}: {remarks}");
+        assert_eq!(remarks.contains("lifecycle hooks (web)"), is_reported, "{hooks}: {remarks}");
     }
 }
 
 #[test]
-fn a_server_beside_the_work_of_a_job_is_told() {
+fn server_sidecar_in_a_job_is_reported() {
     let remarks = |beside: &str| {
         let work = "{name: work, image: busybox, command: [date]}";
         let spec = format!("{{restartPolicy: Never, containers: [{work}{beside}]}}");
@@ -471,13 +471,17 @@ fn a_server_beside_the_work_of_a_job_is_told() {
             "{apiVersion: batch/v1, kind: Job, metadata: {name: report, namespace: shop}, spec: {template: {spec: ";
         default_contract(SOURCE, &manifests(&format!("{job}{spec}}}}}}}")), true).unwrap().remarks.join("\n")
     };
-    for (beside, is_told) in [
+    for (beside, is_reported) in [
         ("", false),
         (", {name: proxy, image: 'nginx:1.27'}", true),
         (", {name: proxy, image: 'example.com/proxy:1', ports: [{containerPort: 80}]}", true),
         (", {name: proxy, image: 'example.com/upload:1'}", false),
     ] {
-        let told = remarks(beside);
-        assert_eq!(told.contains("Job report ends only if its container proxy does"), is_told, "{beside}: {told}");
+        let output = remarks(beside);
+        assert_eq!(
+            output.contains("Job report ends only if its container proxy does"),
+            is_reported,
+            "{beside}: {output}"
+        );
     }
 }

@@ -1,10 +1,10 @@
-//! What no client tries where there is no contract, though a reader may take it for judged.
+//! Properties that no client tests in a run without a contract, although a reader may assume that they were judged.
 
 use super::stores;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifests, list};
 
-/// A sentence that names it, where there is something.
+/// A remark that lists the untested properties, if there are any.
 pub fn unasked(known: &Manifests<'_>) -> Option<String> {
     let of = |is_it: &dyn Fn(&Workload<'_>) -> bool| {
         let workloads = known
@@ -21,7 +21,7 @@ pub fn unasked(known: &Manifests<'_>) -> Option<String> {
     let is_volatile = |workload: &Workload<'_>| stores::is_store(known, workload) && !has_persistent_volume(workload);
     let things = [
         ("that replicas with only a headless Service answer during faults", of(&is_headless)),
-        ("that stores keep their data, which those without a persistent volume lose with their pods", of(&is_volatile)),
+        ("data durability, since stores without a persistent volume lose data with their pods", of(&is_volatile)),
     ];
     let things = things.into_iter().filter(|(_, names)| !names.is_empty());
     let things: Vec<String> = things.map(|(what, names)| format!("{what} ({names})")).collect();
@@ -41,7 +41,7 @@ mod tests {
     use crate::manifests::Manifest;
     use serde_json::{Value, json};
 
-    fn said(image: &str, volume: &Value, address: &str) -> String {
+    fn remark(image: &str, volume: &Value, address: &str) -> String {
         let spec = json!({"containers": [{"name": "db", "image": image}], "volumes": [volume]});
         let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
         let objects = [
@@ -54,9 +54,9 @@ mod tests {
     #[test]
     fn headless_replicas_and_stores_without_volumes_are_named() {
         let (empty, claim) = (json!({"name": "a", "emptyDir": {}}), json!({"name": "a", "persistentVolumeClaim": {}}));
-        assert_eq!(said("postgres:17", &claim, ""), "");
-        assert_eq!(said("example.com/web:1", &empty, ""), "");
-        assert!(said("postgres:17", &empty, "").ends_with("lose with their pods (db)"));
-        assert!(said("postgres:17", &claim, "None").ends_with("answer during faults (db)"));
+        assert_eq!(remark("postgres:17", &claim, ""), "");
+        assert_eq!(remark("example.com/web:1", &empty, ""), "");
+        assert!(remark("postgres:17", &empty, "").ends_with("lose data with their pods (db)"));
+        assert!(remark("postgres:17", &claim, "None").ends_with("answer during faults (db)"));
     }
 }

@@ -1,5 +1,5 @@
-//! What only the program of an image decides, so that nothing is judged of it where a stand-in runs. Ports that no container declares
-//! are [told with the results](crate::manifests::undeclared).
+//! Behaviour that depends on an image's real program and so is not judged when a stand-in runs. Ports that no container
+//! declares are [reported with the results](crate::manifests::undeclared).
 
 use crate::contract::workload::Image;
 use crate::lint;
@@ -8,7 +8,8 @@ use crate::manifests::{Manifests, image_name, list};
 use crate::pattern;
 use serde_json::Value;
 
-/// Images of programs that serve until they are told to end. Others are known by the ports that their containers declare.
+/// Images of servers that run until they are terminated. Other servers are recognized by their declared container
+/// ports.
 const SERVERS: [&str; 12] = [
     "caddy",
     "cloud-sql-proxy",
@@ -24,7 +25,7 @@ const SERVERS: [&str; 12] = [
     "traefik",
 ];
 
-/// A sentence that names it, where there is something.
+/// A remark that lists the behaviour that is not judged, if there is any.
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
     let is_replaced = |container: &Value| {
         let name = image_name(container["image"].as_str().unwrap_or_default());
@@ -36,13 +37,13 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
     };
     let by_command =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
-    // Stand-ins wait as long as a `preStop` hook does before anything else, and that is all that they keep of hooks.
+    // Stand-ins emulate only the initial sleep of a `preStop` hook.
     let only_waits = |hook: &Value| !hook["sleep"].is_null() || lint::sleep(hook).is_some_and(|sleep| sleep.is_all);
     let hooked = |_: &Workload<'_>, container: &Value| {
         let [first, last] = ["postStart", "preStop"].map(|at| &container["lifecycle"][at]);
         !first.is_null() || (!last.is_null() && !only_waits(last))
     };
-    // Stand-ins go on serving for a moment after TERM.
+    // Stand-ins keep serving briefly after SIGTERM.
     let unwarned = |workload: &Workload<'_>, container: &Value| {
         let answers = list(container, "ports").next().is_some() || workload.containers().count() == 1;
         let is_served = known.services(workload).next().is_some();
@@ -50,9 +51,9 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
     };
     let things = [
         ("that jobs do their work", of(&|workload, _| !workload.is_serving())),
-        ("probes by commands", of(&by_command)),
+        ("exec probes", of(&by_command)),
         ("lifecycle hooks", of(&hooked)),
-        ("that programs without a preStop hook serve after SIGTERM until no client is sent to them", of(&unwarned)),
+        ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", of(&unwarned)),
     ];
     let things = things.into_iter().filter(|(_, names)| !names.is_empty());
     let things = things.map(|(what, names)| format!("{what} ({names})"));
@@ -61,7 +62,7 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
     (!things.is_empty()).then(|| format!("not judged, since stand-ins run: {}", things.join("; ")))
 }
 
-/// Containers beside the work of a job that seem to serve for ever. Their stand-ins end, so that nobody would notice.
+/// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
 fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<String> {
     let is_server = |container: &&Value| {
         let image = image_name(container["image"].as_str().unwrap_or_default());

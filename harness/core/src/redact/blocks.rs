@@ -1,4 +1,4 @@
-//! Secrets that are known by how they look, wherever they stand: private keys, tokens of services, addresses of webhooks.
+//! Secrets recognized by their format in any context: private keys, service tokens, webhook URLs.
 
 use super::harmless;
 use super::names::{ENDS, NAMES};
@@ -10,13 +10,14 @@ fn compiled(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is a constant of this module")
 }
 
-/// Private keys, seeds and credentials between two lines that say so; to the end of the text where the second is cut off.
+/// PEM-style blocks of private keys, seeds and credentials. Matches to the end of the text if the END line is
+/// truncated.
 static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
     const WHAT: &str = "(?:[A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?|[A-Z ]*NKEY SEED|NATS [A-Z]+ JWT)";
     compiled(&format!(r"-----BEGIN {WHAT}-+[\s\S]*?(?:-+END {WHAT}-+|\z)"))
 });
 
-/// The rest of one whose first line is cut off.
+/// The remainder of a block whose BEGIN line is truncated.
 static TAIL: LazyLock<Regex> = LazyLock::new(|| {
     compiled(concat!(
         r"(?m)(?:^(?:[0-9]{4}-[0-9T:.+Z-]+ )?[ \t]*(?:[A-Za-z0-9+/]{4,}={0,3}|[A-Za-z0-9+/]{1,3}=)\r?\n)*",
@@ -24,9 +25,9 @@ static TAIL: LazyLock<Regex> = LazyLock::new(|| {
     ))
 });
 
-/// Tokens that are known by how they begin: signed claims, seeds of NATS, and those of a few services.
+/// Tokens recognized by their prefix: JWTs, NATS seeds, and tokens of some well-known services.
 static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-    // Letters of ASCII only: tokens have no others, and all of Unicode would make the machine huge.
+    // ASCII only: tokens contain nothing else, and Unicode classes would make the automaton huge.
     let beginnings = [
         r"\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*",
         r"\bS[AOUCNX][A-Z2-7]{56}\b",
@@ -43,15 +44,15 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
         r"\bhvs\.[\w-]{20,}",
         r"\bSG\.[\w-]{16,}\.[\w-]{16,}",
         r"\bAGE-SECRET-KEY-1[0-9A-Z]{20,}",
-        // A password, hashed for a file of users.
+        // An htpasswd or crypt password hash.
         r"\$(?:apr1|2[aby]|5|6|y)\$[./A-Za-z0-9$=]{20,}",
-        // Of a bot of Telegram.
+        // A Telegram bot token.
         r"\b[0-9]{8,10}:[\w-]{35}\b",
     ];
     compiled(&format!("(?-u){}", beginnings.join("|")))
 });
 
-/// Addresses that are secrets by themselves, since whoever knows one may post there. The service stays.
+/// Webhook URLs, which are secret because the URL alone authorizes posting. The part that names the service is kept.
 static WEBHOOK: LazyLock<Regex> = LazyLock::new(|| {
     let services = [
         r"hooks\.slack\.com/(?:services|workflows|triggers)/",
@@ -64,34 +65,35 @@ static WEBHOOK: LazyLock<Regex> = LazyLock::new(|| {
         r"hooks\.zapier\.com/hooks/catch/",
         r"ifttt\.com/trigger/",
         r"hc-ping\.com/",
-        // Mattermost and others, on hosts of their users.
+        // Mattermost and other self-hosted services.
         r"://[0-9A-Za-z.:-]+/hooks/",
     ];
     compiled(&format!(r#"(?:{})([^\s"'<>\\]{{8,}})"#, services.join("|")))
 });
 
-/// A password on a line of its own, below the sentence that says so.
+/// A password on its own line, below a line that announces it.
 static BELOW: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(
         r"(?im)\b(?:password|passphrase|token)\b[^\n]*:[ \t\r]*\n(?:{TIME}[ \t\r]*\n){{0,3}}{TIME}[ \t]*({MIXED})[ \t\r]*$"
     ))
 });
 
-/// The name of a secret in YAML whose value is a block: the lines below it. The first group is what they are indented more than.
+/// A secret-like YAML key whose value is a block scalar. Group 1 is the key's indentation, which the value's lines
+/// exceed.
 static BLOCK_SCALAR: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(r"(?im-u)^{TIME}( *(?:- )?)[\w./-]*(?:{NAMES}){ENDS}: +[|>][0-9+-]{{0,2}} *\r?\n"))
 });
 
-/// With which logs of containers begin each line.
+/// The optional timestamp prefix of a container log line.
 const TIME: &str = "(?:[0-9]{4}-[0-9T:.+Z-]+ )?";
 
 /// A line with its indentation and its text.
 static LINE: LazyLock<Regex> = LazyLock::new(|| compiled(&format!(r"(?m)^{TIME}( *)([^\r\n]*)")));
 
-/// A value that is no word: letters next to digits, or marks that words do not have.
+/// A value that is not an ordinary word: it has letters next to digits, or special characters.
 pub const MIXED: &str = r#"[^\s"'<>]{3,}(?:[A-Za-z][0-9]|[0-9][A-Za-z]|[!#$%^&*+])[^\s"'<>]*|[^\s"'<>]*(?:[A-Za-z][0-9]|[0-9][A-Za-z]|[!#$%^&*+])[^\s"'<>]{3,}"#;
 
-/// All of them in a text.
+/// The spans of all such secrets in a text.
 pub fn found(text: &str) -> Vec<Span> {
     let mut spans: Vec<Span> = TOKEN.find_iter(text).map(|found| found.range()).collect();
     let parts = [&*WEBHOOK, &*BELOW].into_iter().flat_map(|pattern| pattern.captures_iter(text));
@@ -109,7 +111,7 @@ pub fn found(text: &str) -> Vec<Span> {
     spans
 }
 
-/// The lines of secrets that YAML has as blocks.
+/// The lines of secrets written as YAML block scalars.
 fn block_scalars(text: &str) -> Vec<Span> {
     let of_block = |name: regex::Captures<'_>| {
         let (depth, start) = (name[1].len(), name.get_match().end());

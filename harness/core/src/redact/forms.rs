@@ -1,5 +1,5 @@
-//! What of a value is looked for: the value, what is secret inside of it, and the encodings that no decoder of texts
-//! undoes.
+//! The forms in which a secret value is searched for: the value, the secrets embedded in it, and the encodings that
+//! [`view`] does not decode.
 
 use super::{shape, view};
 use base64::Engine as _;
@@ -8,19 +8,19 @@ use regex::Regex;
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
-/// Of a value of several lines, lines of this length are looked for by themselves.
+/// Minimum length for a line of a multi-line value to be searched for on its own.
 const SHORTEST_LINE: usize = 8;
 
-/// Values of this length are looked for in capitals and in small letters, too. Shorter ones are often words, which logs have anyway.
+/// Minimum length for a value to be searched for in upper and lower case too. Shorter values are often ordinary words.
 const SHORTEST_RECASED: usize = 12;
 
-/// Longer values are looked for as they are and in base64 only: of a file nobody prints more.
+/// Longer values are searched for only verbatim and in base64: files are not printed in other encodings.
 const LONGEST_ENCODED: usize = 4096;
 
-/// Longer values are not looked for byte by byte; their lines are.
+/// Longer values are not searched for as byte lists; their lines are.
 const LONGEST_LISTED: usize = 512;
 
-/// Lines of a configuration that tell nothing: brackets, headings, comments, and switches and numbers with their names.
+/// Configuration lines that reveal nothing: brackets, headings, comments, and boolean or numeric settings.
 static STRUCTURE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
         r"(?i)^(?:-----.*|#.*|.*[{\[:]|\[.*\]|[\w.-]+(?:\s*[:=]\s*|\s+)(?:\d+\w{0,3}|true|false|yes|no|on|off)[,;]?)$",
@@ -28,7 +28,7 @@ static STRUCTURE: LazyLock<Regex> = LazyLock::new(|| {
     .expect("the pattern is a constant of this module")
 });
 
-/// A value, and what is secret by itself inside of it.
+/// A value and the secrets embedded in it.
 pub fn parts(value: &[u8]) -> Vec<Vec<u8>> {
     let mut parts = vec![value.to_vec()];
     let Ok(text) = std::str::from_utf8(value) else { return parts };
@@ -40,14 +40,14 @@ pub fn parts(value: &[u8]) -> Vec<Vec<u8>> {
         parts.push(value.into_bytes());
     }
     parts.extend(lines(text));
-    // Programs decode what stands in a URL before they use it, and tell it so.
+    // Programs percent-decode parts of a URL before using them, and log the decoded form.
     let decoded: Vec<Vec<u8>> =
         parts.iter().filter_map(|part| view::percent_decoded(part)).map(|view| view.bytes).collect();
     parts.extend(decoded);
     parts
 }
 
-/// The lines of a text of several, without those that tell nothing.
+/// The lines of a multi-line text, except short and structural ones.
 fn lines(text: &str) -> Vec<Vec<u8>> {
     if !text.trim().contains('\n') {
         return vec![];
@@ -56,7 +56,7 @@ fn lines(text: &str) -> Vec<Vec<u8>> {
     lines.filter(|line| !STRUCTURE.is_match(line)).map(|line| line.as_bytes().to_vec()).collect()
 }
 
-/// The user with the password that an image registry's `auth` holds, and the password.
+/// The `user:password` pair decoded from an image registry's `auth` field, and the password alone.
 fn login(value: &str) -> Vec<Vec<u8>> {
     let decoded = STANDARD.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
     let Some(decoded) = decoded else { return vec![] };
@@ -64,7 +64,7 @@ fn login(value: &str) -> Vec<Vec<u8>> {
     password.into_iter().chain([decoded.into_bytes()]).collect()
 }
 
-/// How a value may stand in a text that is decoded.
+/// The forms that a value may take in decoded text.
 pub fn forms(value: &[u8]) -> Vec<String> {
     let mut forms = aligned(value);
     let padded = STANDARD.encode(value);
@@ -94,7 +94,7 @@ pub fn forms(value: &[u8]) -> Vec<String> {
     forms
 }
 
-/// Byte by byte, as dumps and lists of numbers show it.
+/// The value as lists of hex or decimal bytes, as in dumps.
 fn listed(value: &[u8]) -> Vec<String> {
     let list = |byte: fn(&u8) -> String, between: &str| value.iter().map(byte).collect::<Vec<_>>().join(between);
     let hex = [" ", ":"].into_iter().flat_map(|between| {
@@ -105,8 +105,8 @@ fn listed(value: &[u8]) -> Vec<String> {
     hex.chain(decimal).collect()
 }
 
-/// In base64, inside a longer text that is encoded as a whole: its place decides how it looks, and its neighbours share the
-/// first and the last letter.
+/// The value's base64 forms at each of the three alignments within a longer encoded text. The first and last characters
+/// are dropped where they depend on neighbouring bytes.
 fn aligned(value: &[u8]) -> Vec<String> {
     let mut forms = Vec::new();
     for before in 0..3_usize {

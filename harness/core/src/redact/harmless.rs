@@ -1,16 +1,16 @@
-//! What stands where a secret would, and is none.
+//! Values that appear in the position of a secret but are not secrets.
 
 use super::REDACTED;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// What an expansion of a shell or of Kubernetes looks like. One that carries a default may carry a secret.
+/// A shell or Kubernetes variable expansion. Expansions with a default value do not match: the default may be a secret.
 static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^\$(?:[A-Z_][A-Z0-9_]*|[0-9@*#]|\([^()]*\)|\{[A-Za-z_]\w*(?::?[-=]|:?\?[^}]*)?\})$")
         .expect("the pattern is a constant of this module")
 });
 
-/// Words of sentences about secrets, and values of switches.
+/// Words from messages about secrets, and boolean-like values.
 const WORDS: [&str; 39] = [
     "true",
     "false",
@@ -53,8 +53,8 @@ const WORDS: [&str; 39] = [
     REDACTED,
 ];
 
-/// What sentences say of secrets besides: `password reset refused`, `token audience rejected`.
-const SAID_OF_SECRETS: [&str; 55] = [
+/// More words that follow `password` or `token` in prose: `password reset refused`, `token audience rejected`.
+const PROSE_WORDS: [&str; 55] = [
     "access",
     "account",
     "attempt",
@@ -112,46 +112,47 @@ const SAID_OF_SECRETS: [&str; 55] = [
     "with",
 ];
 
-/// Nothing, what was taken out already, or a reference to what stands elsewhere.
+/// Whether the value is empty, already redacted, or a variable reference.
 pub fn is_reference(value: &str) -> bool {
-    value.is_empty() || is_done(value) || REFERENCE.is_match(value)
+    value.is_empty() || is_redacted(value) || REFERENCE.is_match(value)
 }
 
-/// Where a key lies, under a name that means the key as often as its file.
+/// Whether the value is the path of a key file. Names of keys are used for the file as often as for the key.
 pub fn is_key_file(value: &str) -> bool {
     is_path(value) && [".key", ".pem"].iter().any(|end| value.ends_with(end))
 }
 
-/// `/var/run/secrets/token` is where a secret is, and none.
+/// Whether the value is a path such as `/var/run/secrets/token`, which locates a secret but is not one.
 pub fn is_path(value: &str) -> bool {
     let is_part = |part: &str| part.bytes().all(|byte| byte.is_ascii_lowercase() || b"0123456789._-".contains(&byte));
     value.strip_prefix('/').is_some_and(|path| path.contains('/') && path.split('/').all(is_part))
 }
 
-/// In a text, besides: a word of a sentence, the file of a key, a small number, marks without letters, the verb of a format.
+/// Whether a value in free text is not a secret: a reference, a common word, a key file, a small number, punctuation or
+/// a format specifier.
 pub fn is_harmless(value: &str) -> bool {
     let value = value.trim_matches(['\\', '"', '\'']);
     let is_mark = !value.contains(|letter: char| letter.is_alphanumeric());
     let is_small = value.len() < 4 && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     let is_verb = value.len() == 2 && value.starts_with('%');
-    // A quote before such a letter ends something, and a colon after a colon is a path of a language.
+    // A quote before one of these characters is a closing quote, and a second colon is a `::` path separator.
     let is_syntax = value.starts_with([' ', ',', '}', ')', ']', ':']);
     is_reference(value) || is_mark || is_small || is_verb || is_syntax || is_key_file(value) || begins_with_word(value)
 }
 
-/// Whether a word after one such as `password` says something of it: a noun as above, or a form of a verb.
-pub fn is_said_of_secrets(word: &str) -> bool {
+/// Whether a word that follows a keyword such as `password` is prose: one of the words above, or an inflected verb.
+pub fn is_prose_word(word: &str) -> bool {
     let is_small = word.bytes().all(|byte| byte.is_ascii_lowercase());
     let is_form = is_small && ["ed", "ing", "tion"].iter().any(|end| word.ends_with(end));
-    is_form || SAID_OF_SECRETS.contains(&word.to_lowercase().as_str())
+    is_form || PROSE_WORDS.contains(&word.to_lowercase().as_str())
 }
 
 fn begins_with_word(value: &str) -> bool {
     let word = value.split(char::is_whitespace).next().unwrap_or_default();
-    WORDS.contains(&word.trim_end_matches([':', ',', '.', ';']).to_lowercase().as_str()) || is_done(word)
+    WORDS.contains(&word.trim_end_matches([':', ',', '.', ';']).to_lowercase().as_str()) || is_redacted(word)
 }
 
-/// Whether something was taken out there already; what stands around it stays.
-fn is_done(value: &str) -> bool {
+/// Whether the value is already redacted, ignoring leading punctuation.
+fn is_redacted(value: &str) -> bool {
     value.trim_start_matches(|c: char| !c.is_alphanumeric()).starts_with(REDACTED)
 }

@@ -1,4 +1,4 @@
-//! Secret values that are known, found in the encodings in which they travel.
+//! Finds known secret values in their common encodings.
 
 use super::learned::{Candidate, Entry, Learned};
 use super::spans::{self, Span};
@@ -8,14 +8,13 @@ use aho_corasick::{AhoCorasick, MatchKind};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-/// Shorter values are not looked for: they would be found in everything.
+/// Shorter values are not searched for: they would match everywhere.
 const SHORTEST: usize = 6;
 
-/// From here on a value is looked for where it is broken over lines too; shorter ones would be found in words that only
-/// follow each other.
+/// Minimum length for a value to be matched across line breaks. Shorter values would match unrelated adjacent words.
 const SHORTEST_BROKEN: usize = 20;
 
-/// Words that configurations put into Secrets and that every log is full of.
+/// Words that often appear both in Secrets and in logs.
 const COMMON: [&str; 12] = [
     "default",
     "password",
@@ -31,7 +30,7 @@ const COMMON: [&str; 12] = [
     "disabled",
 ];
 
-/// Words that stand under names of secrets outside of Secrets: switches, and passwords that are a program's name.
+/// Common values under secret-like names outside of Secrets: switches, and passwords that are a program's name.
 const COMMON_OUTSIDE: [&str; 20] = [
     "enabled",
     "optional",
@@ -55,22 +54,22 @@ const COMMON_OUTSIDE: [&str; 20] = [
     "elastic",
 ];
 
-/// The values and a machine that finds them all at once.
+/// The known values and the automata that match all of them in one pass.
 #[derive(Debug, Clone, Default)]
 pub struct Known {
     forms: BTreeSet<String>,
     finder: Option<AhoCorasick>,
-    /// Finds what is long enough to be broken over lines.
+    /// Matches the values that are long enough to be wrapped across lines.
     broken: Option<AhoCorasick>,
-    /// Names of objects and the like: no secrets, whatever they stand under.
+    /// Names of objects and the like, which are not secrets even under a secret-like key.
     names: BTreeSet<String>,
-    /// Finds names that everybody may know: what of them is also a value is no secret there.
+    /// Matches public names. A secret value is not redacted where it is part of one.
     public: Option<AhoCorasick>,
     short: BTreeSet<String>,
 }
 
 impl Known {
-    /// These and more.
+    /// A copy extended with the learned values.
     pub fn with(&self, learned: Learned, public: &BTreeSet<String>) -> Self {
         let mut more = self.clone();
         more.names.extend(learned.names.iter().map(|name| name.to_lowercase()));
@@ -79,10 +78,13 @@ impl Known {
         let is_short =
             |entry: &&Entry| (1..SHORTEST).contains(&length(&entry.value)) && !is_public(&plain(&entry.value));
         more.short.extend(learned.secrets.iter().filter(is_short).map(|entry| entry.name.clone()));
-        let guessed =
-            learned.guesses.into_iter().filter(|guess| more.is_telling(guess)).map(|guess| guess.value.into_bytes());
+        let candidate_values = learned
+            .candidates
+            .into_iter()
+            .filter(|candidate| more.is_distinctive(candidate))
+            .map(|candidate| candidate.value.into_bytes());
         let within: Vec<Vec<u8>> = learned.secrets.iter().flat_map(|entry| more.within(&entry.value)).collect();
-        let values = learned.secrets.into_iter().map(|entry| entry.value).chain(guessed).chain(within);
+        let values = learned.secrets.into_iter().map(|entry| entry.value).chain(candidate_values).chain(within);
         let parts = values.flat_map(|value| forms::parts(&value));
         let worth_it = parts.filter(|part| length(part) >= SHORTEST && !is_public(&plain(part)));
         let fresh: Vec<String> = worth_it.flat_map(|part| forms::forms(&part)).collect();
@@ -99,36 +101,36 @@ impl Known {
         more
     }
 
-    /// What may be secret in a document that a Secret holds.
+    /// The tokens that may be secrets in a document stored in a Secret.
     fn within(&self, document: &[u8]) -> Vec<Vec<u8>> {
         let candidate = |token: &str| Candidate { value: token.to_owned(), is_sure: false };
         let candidates = std::str::from_utf8(document).into_iter().flat_map(tokens::of).map(candidate);
-        candidates.filter(|token| self.is_telling(token)).map(|token| token.value.into_bytes()).collect()
+        candidates.filter(|token| self.is_distinctive(token)).map(|token| token.value.into_bytes()).collect()
     }
 
-    /// Whether what stands under a secret's name outside of a Secret is worth looking for: no name of something, no path,
-    /// no word of a switch.
-    fn is_telling(&self, guess: &Candidate) -> bool {
-        let text = plain(guess.value.as_bytes());
+    /// Whether a candidate value is worth searching for: not an object name, a path or a common word.
+    fn is_distinctive(&self, candidate: &Candidate) -> bool {
+        let text = plain(candidate.value.as_bytes());
         let is_word =
             || text.len() < 12 && text.bytes().all(|byte| byte.is_ascii_alphabetic() || b"._-".contains(&byte));
         !self.names.contains(&text)
             && !COMMON_OUTSIDE.contains(&text.as_str())
-            && !harmless::is_path(&guess.value)
-            && (guess.is_sure || !is_word())
+            && !harmless::is_path(&candidate.value)
+            && (candidate.is_sure || !is_word())
     }
 
-    /// Keys of Secrets whose values are too short to be looked for.
+    /// Secret keys whose values are too short to search for.
     pub fn too_short(&self) -> &BTreeSet<String> {
         &self.short
     }
 
-    /// The text without them.
+    /// The text with the known values redacted.
     pub fn without<'a>(&self, text: &'a str) -> Cow<'a, str> {
         spans::covered(text, self.found(text.as_bytes()))
     }
 
-    /// In the text as it is, and as decoders read it. JSON often stands in JSON.
+    /// Spans of known values in the raw text and in its decoded views. Unescapes twice, since JSON is often nested in
+    /// JSON.
     fn found(&self, text: &[u8]) -> Vec<Span> {
         let mut spans = self.read(text);
         let in_text = |view: &View| self.read(&view.bytes).iter().map(|part| view.in_text(part)).collect::<Vec<Span>>();
@@ -142,10 +144,10 @@ impl Known {
         self.outside_of_names(spans, text)
     }
 
-    /// Those that are no part of a name that everybody may know: `shop` says nothing in `shop-control-plane`.
+    /// Drops spans that lie within a public name: `shop` reveals nothing in `shop-control-plane`.
     fn outside_of_names(&self, mut spans: Vec<Span>, text: &[u8]) -> Vec<Span> {
         let Some(public) = self.public.as_ref().filter(|_| !spans.is_empty()) else { return spans };
-        // They do not overlap, so that both their ends ascend.
+        // The matches do not overlap, so both their starts and their ends ascend.
         let names: Vec<Span> = public.find_iter(text).map(|found| found.range()).collect();
         spans.retain(|span| {
             let name = names.get(names.partition_point(|name| name.end < span.end));
@@ -154,7 +156,7 @@ impl Known {
         spans
     }
 
-    /// As it stands, and where lines are broken.
+    /// Matches the text verbatim and with wrapped lines joined.
     fn read(&self, text: &[u8]) -> Vec<Span> {
         let (Some(finder), Some(broken)) = (&self.finder, &self.broken) else { return vec![] };
         let mut spans = matches(finder, text);
@@ -169,18 +171,18 @@ fn plain(value: &[u8]) -> String {
     String::from_utf8_lossy(value).trim().to_lowercase()
 }
 
-/// Longest first, so that nothing of an encoding is left over where a shorter form matches too.
+/// Prefers the longest match, so that a shorter form does not leave part of an encoding unredacted.
 fn finder<T: AsRef<[u8]>>(forms: &BTreeSet<T>) -> Option<AhoCorasick> {
     AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(forms).ok()
 }
 
-/// Of names, in whatever case they are written.
+/// A case-insensitive matcher for public names.
 fn public_finder(names: &BTreeSet<String>) -> Option<AhoCorasick> {
     let names = names.iter().filter(|name| name.len() > SHORTEST);
     AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).ascii_case_insensitive(true).build(names).ok()
 }
 
-/// Where one of them stands; a number only where it is not a part of a longer one.
+/// The spans that match. A numeric value does not match inside a longer number.
 fn matches(finder: &AhoCorasick, text: &[u8]) -> Vec<Span> {
     let is_digit = |at: usize| text.get(at).is_some_and(u8::is_ascii_digit);
     let found = finder.find_iter(text).map(|found| found.range());

@@ -1,4 +1,4 @@
-//! Secrets that are known, in the encodings of many programs and broken over lines.
+//! Tests that known secrets are redacted in many encodings and across line breaks.
 
 use super::{REDACTED, Redactor};
 use base64::Engine as _;
@@ -21,7 +21,7 @@ fn wrapped(text: &str, at: usize, between: &str) -> String {
 }
 
 #[test]
-fn a_secret_goes_in_every_encoding() {
+fn secret_is_redacted_in_every_encoding() {
     let redactor = knowing(ODD);
     let hex: String = ODD.bytes().map(|byte| format!("{byte:02x}")).collect();
     for text in [
@@ -39,11 +39,11 @@ fn a_secret_goes_in_every_encoding() {
     ] {
         assert_eq!(redactor.text(&format!("<{text}>")), "<REDACTED>", "{text}");
     }
-    assert_eq!(redactor.text(r"a\u0026b 100%25 &amp;"), r"a\u0026b 100%25 &amp;", "what is decoded is told as it was");
+    assert_eq!(redactor.text(r"a\u0026b 100%25 &amp;"), r"a\u0026b 100%25 &amp;", "other text keeps its encoding");
 }
 
 #[test]
-fn a_secret_goes_however_its_lines_are_broken() {
+fn secret_is_redacted_across_line_breaks() {
     let redactor = knowing(LONG);
     let encoded = STANDARD.encode(format!("pre{LONG}"));
     let time = "\n2026-01-02T03:04:05.678901234Z ";
@@ -56,21 +56,21 @@ fn a_secret_goes_however_its_lines_are_broken() {
         wrapped(LONG, 50, "\n    "),
         wrapped(LONG, 50, time),
     ] {
-        let told = redactor.text(&format!("a\n{text}\nb"));
-        let left: usize = told.replace(REDACTED, "").len();
-        assert!(told.starts_with("a\n") && told.ends_with("\nb") && left < 10, "{text} became {told}");
+        let redacted = redactor.text(&format!("a\n{text}\nb"));
+        let left: usize = redacted.replace(REDACTED, "").len();
+        assert!(redacted.starts_with("a\n") && redacted.ends_with("\nb") && left < 10, "{text} became {redacted}");
     }
 }
 
 #[test]
-fn lines_of_a_secret_go_one_by_one_and_lines_of_structure_stay() {
+fn secret_lines_are_redacted_individually_except_structural_ones() {
     let redactor = knowing(LINES);
     for text in [
         "2026-01-02T03:04:05Z first line of words zebra1\n2026-01-02T03:04:06Z second with spaces zebra2",
         "first line of words zebra1 second with spaces zebra2 tok-zebra3",
     ] {
-        let told = redactor.text(text);
-        assert!(!told.contains("zebra") && !told.contains("words"), "{told}");
+        let redacted = redactor.text(text);
+        assert!(!redacted.contains("zebra") && !redacted.contains("words"), "{redacted}");
     }
     let redactor =
         knowing("# how it listens\nauthorization {\nport: 4222\ntls-replication yes\n[section]\nconf-line-of-9\n");
@@ -80,7 +80,7 @@ fn lines_of_a_secret_go_one_by_one_and_lines_of_structure_stay() {
 }
 
 #[test]
-fn a_password_of_a_url_goes_as_programs_decode_it() {
+fn url_password_is_redacted_when_percent_decoded() {
     let redactor = knowing("amqp://u:ab%2Fcd%40ef@mq/");
     for text in ["ab%2Fcd%40ef", "ab/cd@ef"] {
         assert_eq!(redactor.text(&format!("<{text}>")), "<REDACTED>");
@@ -88,7 +88,7 @@ fn a_password_of_a_url_goes_as_programs_decode_it() {
 }
 
 #[test]
-fn a_secret_goes_byte_by_byte() {
+fn secret_is_redacted_in_byte_lists() {
     let redactor = knowing("s3cr3t-k");
     for bytes in [
         "115, 51, 99, 114, 51, 116, 45, 107",
@@ -102,7 +102,7 @@ fn a_secret_goes_byte_by_byte() {
 }
 
 #[test]
-fn a_number_goes_where_it_stands_alone() {
+fn numeric_secret_is_not_redacted_inside_longer_numbers() {
     let redactor = knowing("123456");
     assert_eq!(redactor.text("pin 123456, at 04.123456789 s"), "pin REDACTED, at 04.123456789 s");
 }
@@ -116,7 +116,7 @@ fn keys_whose_values_are_too_short_are_named() {
 }
 
 #[test]
-fn a_secret_that_is_a_part_of_a_public_name_is_told_there_and_nowhere_else() {
+fn secret_is_kept_only_inside_public_names() {
     let redactor = Redactor::sparing(["shopping-control-plane", "--overlay"].map(str::to_owned));
     let data = json!({"A": "shopping", "B": "overlay", "C": "x9-shopping-control-plane-7q"});
     redactor.learn([&json!({"kind": "Secret", "stringData": data})]);

@@ -1,5 +1,5 @@
-//! What objects tell of secrets: values of Secrets, what stands under a secret's name elsewhere or looks like one, and names
-//! that are none.
+//! Extracts secrets from objects: Secret values, values that look like secrets or have a secret-like name, and names
+//! that are not secrets.
 
 use super::object::{self, Seen};
 use super::shape;
@@ -7,27 +7,27 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-/// What is to be learned of objects.
+/// The secrets, candidate secrets and names found in a set of objects.
 #[derive(Debug, Default)]
 pub struct Learned {
     pub secrets: Vec<Entry>,
-    pub guesses: Vec<Candidate>,
+    pub candidates: Vec<Candidate>,
     pub names: Vec<String>,
 }
 
 /// A value of a Secret.
 #[derive(Debug)]
 pub struct Entry {
-    /// How a person finds it.
+    /// The key and its Secret, for use in messages.
     pub name: String,
     pub value: Vec<u8>,
 }
 
-/// A value that is covered where it stands, so that it should not be told elsewhere.
+/// A value that is redacted in its own object and should therefore be redacted elsewhere too.
 #[derive(Debug)]
 pub struct Candidate {
     pub value: String,
-    /// Its name means secrets and nothing else.
+    /// Whether its name unambiguously denotes a secret.
     pub is_sure: bool,
 }
 
@@ -46,20 +46,20 @@ impl Learned {
         if object::is_secret(object) {
             self.secrets.extend(entries(object));
         }
-        // What is covered and what is learned must be the same, so that both go the same way.
+        // Uses the same traversal as redaction, so that exactly the redacted values are learned.
         object::walk(&mut object.clone(), &mut |seen, text| {
             let (values, is_sure) = match seen {
                 Seen::Entry => return,
-                // Kubernetes reads two dollars as one.
+                // Kubernetes unescapes `$$` to `$`.
                 Seen::Secret { is_sure } => (vec![text.clone(), text.replace("$$", "$")], is_sure),
                 Seen::Connection if shape::without(text) == *text => (vec![text.clone()], true),
                 Seen::Connection | Seen::Text => (shape::values(text), true),
             };
-            self.guesses.extend(values.into_iter().map(|value| Candidate { value, is_sure }));
+            self.candidates.extend(values.into_iter().map(|value| Candidate { value, is_sure }));
         });
     }
 
-    /// Names of things, wherever they stand: what is said of things must stay readable.
+    /// Collects names from anywhere in the value, so that messages about the named objects stay readable.
     fn names(&mut self, value: &Value) {
         match value {
             Value::Array(list) => list.iter().for_each(|value| self.names(value)),

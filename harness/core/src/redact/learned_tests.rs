@@ -1,4 +1,4 @@
-//! What stands as a secret in one object goes everywhere; names do not.
+//! Tests that a secret found in one object is redacted everywhere, and that names are not.
 
 use super::{REDACTED, Redactor};
 use base64::Engine as _;
@@ -35,7 +35,7 @@ fn config() -> Value {
 }
 
 #[test]
-fn a_secret_outside_of_secrets_goes_where_it_is_repeated() {
+fn secret_learned_outside_of_secrets_is_redacted_elsewhere() {
     let redactor = Redactor::default();
     redactor.learn([&pod(), &config()]);
     let before = |number| match number {
@@ -52,13 +52,13 @@ fn a_secret_outside_of_secrets_goes_where_it_is_repeated() {
 }
 
 #[test]
-fn a_secret_is_in_no_object() {
-    let told = [pod(), config()].map(|object| Redactor::default().object(object));
-    assert!(!told[0].to_string().contains("planted"), "{}", told[0]);
-    assert!(!told[1].to_string().contains("planted"), "{}", told[1]);
-    let binary = told[1]["binaryData"]["b.conf"].as_str().unwrap();
+fn redacted_objects_contain_no_secrets() {
+    let redacted = [pod(), config()].map(|object| Redactor::default().object(object));
+    assert!(!redacted[0].to_string().contains("planted"), "{}", redacted[0]);
+    assert!(!redacted[1].to_string().contains("planted"), "{}", redacted[1]);
+    let binary = redacted[1]["binaryData"]["b.conf"].as_str().unwrap();
     assert_eq!(STANDARD.decode(binary).unwrap(), b"password=REDACTED", "it can still be decoded");
-    let env = told[0]["spec"]["containers"][0]["env"].to_string();
+    let env = redacted[0]["spec"]["containers"][0]["env"].to_string();
     assert!(env.contains("app:REDACTED@tcp(db:3306)/x") && env.contains("/etc/tls/client/tls.key"), "{env}");
 }
 
@@ -72,7 +72,7 @@ fn names_paths_and_switches_are_not_learned() {
 }
 
 #[test]
-fn under_a_secret_name_only_references_and_nothing_stay() {
+fn only_references_and_empty_values_are_kept_under_a_secret_name() {
     for (value, stays) in [
         ("", true),
         ("$PASSWORD", true),
@@ -94,30 +94,30 @@ fn under_a_secret_name_only_references_and_nothing_stay() {
         let container = json!({"env": [{"name": "DATABASE_PASSWORD", "value": value}], "args": ["--password", value]});
         let annotations = json!({"example.com/password": value});
         let pod = json!({"kind": "Pod", "metadata": {"annotations": annotations}, "spec": {"containers": [container]}});
-        let told = Redactor::default().object(pod.clone());
+        let redacted = Redactor::default().object(pod.clone());
         let expected = if stays { value } else { REDACTED };
         for place in [
             "/metadata/annotations/example.com~1password",
             "/spec/containers/0/env/0/value",
             "/spec/containers/0/args/1",
         ] {
-            assert_eq!(told.pointer(place).unwrap(), expected, "{place}: {value}");
+            assert_eq!(redacted.pointer(place).unwrap(), expected, "{place}: {value}");
         }
     }
 }
 
 #[test]
-fn what_a_command_line_says_in_parts_goes() {
+fn secrets_in_argument_lists_are_redacted() {
     for (line, secret) in [
         (json!(["curl", "-u", "app:planted"]), 2),
         (json!(["/usr/bin/mysql", "-pplanted"]), 1),
         (json!(["redis-cli", "ACL", "SETUSER", "app", "on", ">planted"]), 5),
         (json!(["redis-cli", "-a", "/planted"]), 2),
     ] {
-        let told = Redactor::default().object(json!({"kind": "Pod", "command": line.clone()}));
+        let redacted = Redactor::default().object(json!({"kind": "Pod", "command": line.clone()}));
         for (n, word) in line.as_array().unwrap().iter().enumerate() {
             let expected = if n == secret { REDACTED } else { word.as_str().unwrap() };
-            assert_eq!(told["command"][n], expected, "{line}");
+            assert_eq!(redacted["command"][n], expected, "{line}");
         }
     }
     let quiet = json!({"kind": "Pod", "args": ["--no-auth", "--port", "1"]});

@@ -1,18 +1,17 @@
-//! What must not be told, taken out of what is: secret values that are known, however they are encoded, and what looks
-//! like one.
+//! Secret redaction: removes known secret values in any encoding, and text that looks like a secret.
 //!
-//! Everything that a run writes or says passes here where it comes into being: files of diagnostics before they are written,
-//! events before anybody sees them. Reports are made from events, so nothing has to be hidden in them again.
+//! All output of a run is redacted at its source: diagnostics files before they are written, events before they are
+//! published. Reports are built from events, so they need no further redaction.
 //!
-//! - [`object`]: what is a secret by its place in an object
-//! - [`shape`], [`patterns`], [`blocks`], [`url`], [`sentences`], [`pairs`]: what is one by its looks
-//! - [`names`], [`harmless`]: which names say that one follows, and what is none although they do
-//! - [`plain`]: what is surely one, so that manifests may be blamed for it
-//! - [`learned`]: what objects tell of secrets, so that it is known elsewhere too
-//! - [`known`]: values that are known, wherever they stand
-//! - [`tokens`]: what may be one in a document that a Secret holds
-//! - [`forms`], [`view`]: how they may be encoded, and texts read as decoders read them
-//! - [`spans`]: parts of texts, and covering them
+//! - [`object`]: secrets identified by their position in an object
+//! - [`shape`], [`patterns`], [`blocks`], [`url`], [`sentences`], [`pairs`]: secrets identified by pattern
+//! - [`names`], [`harmless`]: names that indicate a secret, and values that are exempt
+//! - [`plain`]: high-confidence detection of plaintext secrets, for findings about manifests
+//! - [`learned`]: extracts secrets from objects, so that they are recognized elsewhere
+//! - [`known`]: finds known values in any text
+//! - [`tokens`]: candidate secrets within a document stored in a Secret
+//! - [`forms`], [`view`]: encodings of values, and decoded views of text
+//! - [`spans`]: text ranges and their replacement
 
 mod blocks;
 mod forms;
@@ -40,10 +39,10 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// Stands where something was taken out.
+/// The placeholder for a redacted value.
 pub const REDACTED: &str = "REDACTED";
 
-/// Knows the secrets of a run. Clones share what they know.
+/// Redacts the secrets of a run. Clones share the known values.
 ///
 /// ```
 /// use gauntlet_core::Redactor;
@@ -56,36 +55,36 @@ pub const REDACTED: &str = "REDACTED";
 #[derive(Debug, Clone, Default)]
 pub struct Redactor {
     known: Arc<RwLock<Arc<Known>>>,
-    /// Names that everybody may know, in lower case.
+    /// Public names, in lower case.
     public: Arc<BTreeSet<String>>,
     /// Names of Secret objects.
     secret_objects: Arc<BTreeSet<String>>,
 }
 
 impl Redactor {
-    /// Names of workloads and the like are no secrets, though a Secret may hold them: without them no report could be
-    /// read.
+    /// A redactor that never redacts these names, such as workload names, even if a Secret contains them. Reports would
+    /// be unreadable without them.
     pub fn sparing(names: impl IntoIterator<Item = String>) -> Self {
         let public = names.into_iter().map(|name| name.to_lowercase()).collect();
         Self { public: Arc::new(public), ..Self::default() }
     }
 
-    /// A Secret's name is told where a name such as `secret` announces it, as contracts do.
+    /// Keeps the names of these Secret objects where they follow a key such as `secret`, as they do in contracts.
     #[must_use]
     pub fn naming(self, secret_objects: impl IntoIterator<Item = String>) -> Self {
         Self { secret_objects: Arc::new(secret_objects.into_iter().collect()), ..self }
     }
 
-    /// From now on nothing that these objects hold as a secret is told: values of Secrets, and what is covered in any other
-    /// object by its place or its looks.
+    /// Adds the secrets in these objects to the known values: Secret data, and values in other objects that are
+    /// redacted by position or pattern.
     pub fn learn<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) {
         let learned = Learned::of(objects);
-        // Nobody else may learn in between, or it would be forgotten.
+        // Hold the write lock throughout, or a concurrent update would be lost.
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         *known = Arc::new(known.with(learned, &self.public));
     }
 
-    /// Keys of Secrets whose values are too short to be looked for in texts, so that these may tell them.
+    /// Secret keys whose values are too short to search for, and so may appear in output.
     pub fn too_short(&self) -> BTreeSet<String> {
         self.current().too_short().clone()
     }
@@ -94,8 +93,8 @@ impl Redactor {
         self.known.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Lines of JSON without the values that are known, which must be read again: nothing is guessed, and of a line in which
-    /// something is known only texts are touched, neither numbers nor names of fields.
+    /// Redacts known values in JSON Lines and keeps them parseable: no pattern matching, and only string values change,
+    /// never numbers or field names.
     pub fn lines(&self, text: &str) -> String {
         let known = self.current();
         let without = |text: &str| known.without(text).into_owned();
@@ -109,23 +108,23 @@ impl Redactor {
         text.lines().map(|text| line(text) + "\n").collect()
     }
 
-    /// A text without what is known and without what looks like a secret.
+    /// Redacts known values and anything that looks like a secret.
     pub fn text(&self, text: &str) -> String {
         let is_name = |value: &str| self.secret_objects.contains(value);
         shape::without_but(&self.current().without(text), is_name).into_owned()
     }
 
-    /// A Kubernetes object without data of Secrets, without the copies that tools keep of objects, and with all its
-    /// texts redacted.
+    /// Redacts a Kubernetes object: Secret data and all strings. Removes `managedFields` and the last-applied
+    /// configuration.
     pub fn object(&self, object: Value) -> Value {
         object::redacted(object, &|text| self.text(text))
     }
 
-    /// Redacts every text in an event. Words of the schema stay, also where a secret such as `backup` is a part of them: they are public,
-    /// and without them the event could not be read.
+    /// Redacts every string in an event. Schema keywords are kept even if they contain a secret such as `backup`: they
+    /// are public, and the event cannot be deserialized without them.
     ///
     /// # Errors
-    /// It cannot be read once it is redacted.
+    /// The redacted event cannot be deserialized.
     pub fn record(&self, record: &Record) -> Result<Record, serde_json::Error> {
         let original = serde_json::to_value(record)?;
         let is_word = |text: &str| text.bytes().all(|letter| letter.is_ascii_lowercase() || b"-_".contains(&letter));

@@ -1,4 +1,4 @@
-//! Which names and words say that a secret follows.
+//! Names and flags that indicate a secret value.
 
 use regex::Regex;
 use std::sync::LazyLock;
@@ -9,13 +9,13 @@ macro_rules! sure {
     };
 }
 
-/// Parts of names whose values are secrets. Some mean other things too: a key may be one to sort by.
+/// Name fragments that indicate a secret value. Some are ambiguous: a key may be a sort key.
 pub const NAMES: &str = concat!(
     sure!(),
     r"|(?:routing|service|integration|license)_key|(?-i:[A-Z0-9]_(?:KEY|PASS|AUTH|CREDS?|SALT|PW)|[a-z0-9]Pass)"
 );
 
-/// What may follow without the name meaning something else, as `secretName` does.
+/// Suffixes that do not change a name's meaning, unlike the `Name` in `secretName`.
 pub const ENDS: &str = r"(?:[_-]?(?:value|key|id|data|hash|[0-9]+))?";
 
 /// Flags whose next word is a secret.
@@ -42,7 +42,7 @@ pub fn is_secret_name(name: &str) -> bool {
     NAME.is_match(name)
 }
 
-/// Whether the name means secrets and nothing else.
+/// Whether the name unambiguously denotes a secret.
 pub fn is_sure(name: &str) -> bool {
     SURE.is_match(name)
 }
@@ -52,13 +52,13 @@ pub fn is_secret_variable(name: &str) -> bool {
     NAME.is_match(name) || VARIABLE.is_match(name)
 }
 
-/// Whether this says how to connect to something. A URL without a user names a place only.
+/// Whether this is a connection string. A URL without user info is only an address.
 pub fn is_connection(name: &str, value: &str) -> bool {
     let is_place = value.contains("://") && !value.contains('@');
     CONNECTION.is_match(name) && !value.is_empty() && !is_place
 }
 
-/// What a command line is for, as far as that says which of its words are secrets.
+/// The programs on a command line, which determine which of its arguments are secrets.
 #[derive(Debug, Clone, Copy)]
 pub struct Command {
     redis: bool,
@@ -89,12 +89,13 @@ impl Command {
         is_flag || is_short || (self.curl && ["-u", "--user"].contains(&word))
     }
 
-    /// Whether the word after this one may be a secret. MySQL takes it for a database, but it is often meant as the password.
+    /// Whether the word after this one may be a secret. MySQL parses it as a database name, but it is often meant as
+    /// the password.
     pub fn may_announce_secret(self, word: &str) -> bool {
         self.mysql && word == "-p"
     }
 
-    /// Whether the word is one itself.
+    /// Whether the word itself contains a secret.
     pub fn is_secret(self, word: &str) -> bool {
         let is_longer_than = |flag: &str| word.strip_prefix(flag).is_some_and(|rest| !rest.is_empty());
         (self.mysql && is_longer_than("-p")) || (self.curl && is_longer_than("-u")) || (self.acl && is_longer_than(">"))

@@ -1,4 +1,4 @@
-//! What is a secret by its place in an object.
+//! Secrets identified by their position in a Kubernetes object.
 
 use super::{REDACTED, harmless, names, sentences, shape};
 use base64::Engine as _;
@@ -7,23 +7,23 @@ use serde_json::{Map, Value};
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// What a text of an object is by its place.
+/// The classification of a string by its position in an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
     /// An entry of a Secret.
     Entry,
-    /// It stands under the name of a secret; a sure one means nothing else.
+    /// A value under a secret-like name. `is_sure` is set if the name is unambiguous.
     Secret {
         is_sure: bool,
     },
-    /// How to connect to something, which may hold a password.
+    /// A connection string, which may contain a password.
     Connection,
     Text,
 }
 
 type Visit<'a> = dyn FnMut(Seen, &mut String) + 'a;
 
-/// Items of a list carry no kind of their own; a Secret is known by having data and a type.
+/// Whether the object is a Secret. List items have no `kind`, so they are recognized by `type` and `data`.
 pub fn is_secret(object: &Value) -> bool {
     object["kind"] == "Secret" || (object["kind"].is_null() && object["type"].is_string() && object["data"].is_object())
 }
@@ -33,7 +33,7 @@ pub fn last_applied(object: &Value) -> Option<Value> {
     serde_json::from_str(object["metadata"]["annotations"][LAST_APPLIED].as_str()?).ok()
 }
 
-/// The object without what must not be told.
+/// The object with its secrets redacted.
 pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
     if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         metadata.remove("managedFields");
@@ -42,19 +42,20 @@ pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
         }
     }
     walk(&mut object, &mut |seen, string| {
-        let told = match seen {
+        let replacement = match seen {
             Seen::Entry | Seen::Secret { .. } => REDACTED.to_owned(),
             Seen::Connection if shape::without(string) == *string => REDACTED.to_owned(),
             Seen::Connection | Seen::Text => text(string),
         };
-        if told != *string {
-            *string = told;
+        if replacement != *string {
+            *string = replacement;
         }
     });
     object
 }
 
-/// Shows every text of an object with what it is by its place. What refers to a secret that stands elsewhere is none.
+/// Visits every string of an object with its classification. References to secrets stored elsewhere do not count as
+/// secrets.
 pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
     let (secret, kind) = (is_secret(object), object["kind"].clone());
     let is_data = |field: &str| ["data", "stringData"].contains(&field);
@@ -90,7 +91,7 @@ fn within(value: &mut Value, visit: &mut Visit<'_>) {
     }
 }
 
-/// A list may be a command line, in which a flag says what comes next.
+/// Visits a list as a command line, where a flag may mark the next argument as a secret.
 fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>) {
     let (mut is_next, mut may_be_next) = (false, false);
     for value in list {
@@ -111,7 +112,7 @@ fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>)
 
 fn entries(fields: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     let variable = fields.get("name").and_then(Value::as_str).map(str::to_owned);
-    // The program of a container often stands apart from its arguments.
+    // The program is often in `command` and its arguments in `args`.
     let lists = ["command", "args"].into_iter().filter_map(|field| fields.get(field)?.as_array());
     let command = names::Command::of(&lists.flatten().filter_map(Value::as_str).collect::<Vec<_>>());
     for (name, value) in fields {
@@ -125,7 +126,7 @@ fn entries(fields: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     }
 }
 
-/// Values that stand under names which somebody chose.
+/// Visits values under user-defined names.
 fn variables(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     for (name, value) in entries {
         match value {
@@ -146,17 +147,17 @@ fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut V
     }
 }
 
-/// What a ConfigMap holds in base64 is read like any text, where it is one.
+/// Visits a ConfigMap's `binaryData`, decoding the values that are UTF-8 text.
 fn binary(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     for (name, value) in entries {
         let Value::String(encoded) = value else { continue };
         let text = STANDARD.decode(&*encoded).ok().and_then(|bytes| String::from_utf8(bytes).ok());
         match text {
             Some(text) => {
-                let mut told = text.clone();
-                visit_named(name, true, &mut told, visit);
-                if told != text {
-                    *encoded = STANDARD.encode(told);
+                let mut replacement = text.clone();
+                visit_named(name, true, &mut replacement, visit);
+                if replacement != text {
+                    *encoded = STANDARD.encode(replacement);
                 }
             }
             None => visit_named(name, true, encoded, visit),
@@ -164,7 +165,7 @@ fn binary(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     }
 }
 
-/// Changes every text in a value, wherever it stands.
+/// Maps every string in a JSON value, recursively.
 pub fn each_string(value: &mut Value, text: &dyn Fn(&str) -> String) {
     match value {
         Value::String(string) => *string = text(string),

@@ -1,4 +1,4 @@
-//! Secrets whose names stand beside them in a text, as variables and headers are listed: `name: DB_PASSWORD`, then `value:`.
+//! Secrets in name/value pairs in text, as in lists of variables and headers: `name: DB_PASSWORD`, then `value:`.
 
 use super::names;
 use super::spans::Span;
@@ -15,7 +15,7 @@ static PAIR: LazyLock<Regex> = LazyLock::new(|| {
     .expect("the pattern is a constant of this module")
 });
 
-/// The values under names of secrets, with their quotes.
+/// The spans of values with secret-like names, including their quotes.
 pub fn found(text: &str) -> Vec<Span> {
     if !text.contains("alue") {
         return vec![];

@@ -1,5 +1,4 @@
-//! What stands around secrets in a text, and the words without which a pattern need not be tried: most lines of a log have
-//! none of them.
+//! Regexes for the context around secrets in text, and keywords that prefilter them: most log lines contain no keyword.
 
 use super::blocks::MIXED;
 use super::names::{ENDS, FLAGS, NAMES};
@@ -8,7 +7,7 @@ use aho_corasick::AhoCorasick;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// A value in whatever quotes, or without: what is left of one whose second quote is cut off too.
+/// A quoted or unquoted value, including one whose closing quote is truncated.
 const VALUE: &str = r#"\\"(?:[^"\\]|\\\\(?:\\"|\\\\|[^"\\]))*\\"|"(?:[^"\\]|\\.)*"|'[^']*'|\\?["'][^\s"'\\][^"'\\\n]*|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^\s,;&|"'{}\[\]()<>\\](?:[^\s"'<>\\]|\\[^\s"'nrtu])*"#;
 
 const WORDS: [&str; 31] = [
@@ -45,7 +44,7 @@ const WORDS: [&str; 31] = [
     "x-honeycomb-team",
 ];
 
-/// Names of secrets have one of these.
+/// Every secret-like name contains one of these keywords.
 const OF_NAMES: &[&str] = &["pass", "pwd", "secret", "token", "key", "cred", "salt", "auth", "_pw", ".pw", "-pw"];
 const OF_URLS: &[&str] = &["://", "@tcp(", "@unix("];
 
@@ -53,12 +52,12 @@ static FINDER: LazyLock<AhoCorasick> = LazyLock::new(|| {
     AhoCorasick::builder().ascii_case_insensitive(true).build(WORDS).expect("the words are constants of this module")
 });
 
-/// Where words stand in a text, each as the bit that it has in a mask. Places only grow.
+/// The keyword matches in a text, in ascending order, each with its bit in a mask.
 pub fn words(text: &str) -> impl Iterator<Item = (Span, u32)> {
     FINDER.find_overlapping_iter(text).map(|found| (found.range(), 1 << found.pattern().as_u32()))
 }
 
-/// The bits of these words.
+/// The bit mask of these keywords.
 fn mask(words: &[&str]) -> u32 {
     WORDS.iter().enumerate().filter(|(_, word)| words.contains(word)).map(|(bit, _)| 1 << bit).sum()
 }
@@ -70,21 +69,23 @@ fn compiled(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is a constant of this module")
 }
 
-/// Names are ASCII; with all of Unicode the machines are huge, and slow in texts with other letters.
+/// Restricts `\w` and `\b` to ASCII, like the names. Unicode classes make the automata huge, and slow on non-ASCII
+/// text.
 fn in_ascii(pattern: &str) -> String {
     pattern.replace(r"[\w", "[0-9A-Za-z_").replace(r"\b", r"(?-u:\b)")
 }
 
-/// What sentences call a secret.
-const SAID: &str = "(?:password|passphrase|secret|token|api[ -]?key|access key|credentials?)";
+/// Nouns that denote a secret in prose.
+const SECRET_NOUNS: &str = "(?:password|passphrase|secret|token|api[ -]?key|access key|credentials?)";
 
-/// How servers say that they have made one.
-const MADE: &str = "(?:generated|created|temporary|initial|default|random|one-time)";
+/// Adjectives with which servers announce a generated secret.
+const GENERATED: &str = "(?:generated|created|temporary|initial|default|random|one-time)";
 
-/// What MySQL would take for a database after `-p`, and nobody names one so.
+/// An argument after `-p` that MySQL would parse as a database name, but that does not look like one.
 const NO_DATABASE: &str = r#"[^\s"'|;&\\-][^\s"'|;&\\]*(?:[a-z][A-Z]|[0-9][A-Za-z]|-[a-z]+-)[^\s"'|;&\\]*"#;
 
-/// Patterns whose second group is the secret, each with the words of which a line has one where it can match.
+/// Patterns whose second group is the secret, each with a keyword mask. A line can match only if it contains one of the
+/// keywords.
 pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
     let patterns: [(&[&str], String); 37] = [
         (&["bearer"], r"(?i)(\bbearer\s+)([\w.~+/-]{12,}=*)".to_owned()),
@@ -93,40 +94,45 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             r#"(?i)(\bauthorization\\?["']?\s*[:=]\s*\\?["']?(?:basic|bearer|digest|token)\s+)([^\s"'\\,]+)"#
                 .to_owned(),
         ),
-        // With another scheme, or with none: in quotes whatever it is, since a header is set there.
+        // Another scheme, or none: any quoted value matches, since it sets the header.
         (
             &["auth"],
             r#"(?i)(\bauthorization\\?["']?[ \t]*[:=,>]*[ \t]*\\?["'](?:[a-z0-9-]+[ \t]+)?)([^\s"'\\]{6,})\\?["']"#
                 .to_owned(),
         ),
         (&["auth"], format!(r"(?i)(\bauthorization[ \t]*[:=][ \t]*(?:[a-z0-9-]+[ \t]+)?)({MIXED})")),
-        // A header with a key, whose name does not say so.
+        // A header that carries a key but has no secret-like name.
         (&["x-honeycomb-team"], format!(r#"(?i)(\bx-honeycomb-team\\?["']?[ \t]*[:=][ \t]*)({VALUE})"#)),
-        // Sentences of logs.
+        // Log messages.
         (
             OF_NAMES,
-            format!(r"(?i)(\blog(?:ged|ging)?[ -]?in[ \t]+with[ \t]+(?:the[ \t]+)?{SAID}[ \t]+)(\S{{4,}})[ \t\r]*$"),
+            format!(
+                r"(?i)(\blog(?:ged|ging)?[ -]?in[ \t]+with[ \t]+(?:the[ \t]+)?{SECRET_NOUNS}[ \t]+)(\S{{4,}})[ \t\r]*$"
+            ),
         ),
         (&["new value"], format!(r"(?i)(\bnew value:[ \t]+)({MIXED})")),
         (&["login code"], format!(r"(?i)(\blogin code(?:[ \t]+is)?:?[ \t]+)({MIXED}|[0-9]{{4,}})")),
         (&["key"], format!(r"(?i)(\b(?:unseal|recovery) key(?: [0-9]+)?:[ \t]+)({MIXED})")),
-        // Databases, as they are told.
+        // SQL statements.
         (&["identified by"], r#"(?i)(\bidentified by[ \t]+(?:password[ \t]+)?)("[^"]+"|'[^']+')"#.to_owned()),
         (&["pass"], r#"(?i)(\bpassword(?:[ \t]+|[ \t]*\([ \t]*))("[^"]+"|'[^']+')"#.to_owned()),
-        // Addresses that let in whoever has them.
+        // Pre-signed URLs.
         (&["signature="], r"(?i)(\bx-(?:amz|goog)-signature=)([0-9a-z%/+=]+)".to_owned()),
         (&["sig="], r"(?i)((?:[?&;]|u0026)sig=)([0-9a-z%/+=_-]{6,})".to_owned()),
-        (OF_NAMES, format!(r#"(?i)(\b(?:with|using)[ \t]+(?:the[ \t]+)?{SAID}[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#)),
+        (
+            OF_NAMES,
+            format!(r#"(?i)(\b(?:with|using)[ \t]+(?:the[ \t]+)?{SECRET_NOUNS}[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#),
+        ),
         (
             OF_NAMES,
             format!(
-                r#"(?i)(\b{SAID}(?:[ \t]+(?:for|of)[ \t][^\n:]+?)?[ \t]+(?:is|was|(?:set|changed|reset)[ \t]+to)[ \t]*:?[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#
+                r#"(?i)(\b{SECRET_NOUNS}(?:[ \t]+(?:for|of)[ \t][^\n:]+?)?[ \t]+(?:is|was|(?:set|changed|reset)[ \t]+to)[ \t]*:?[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#
             ),
         ),
         (
             OF_NAMES,
             format!(
-                r"(?i)((?:\b{MADE}\b[^\n:]*\b{SAID}\b|\b{SAID}\b(?:[^\n:]*\b{MADE}\b|[ \t]+for\b))[^\n:]*:[ \t]+)({MIXED})[ \t\r]*$"
+                r"(?i)((?:\b{GENERATED}\b[^\n:]*\b{SECRET_NOUNS}\b|\b{SECRET_NOUNS}\b(?:[^\n:]*\b{GENERATED}\b|[ \t]+for\b))[^\n:]*:[ \t]+)({MIXED})[ \t\r]*$"
             ),
         ),
         (OF_NAMES, format!(r#"(?i)(\\?["']?\b[\w./-]*(?:{NAMES}){ENDS}\\?["']?(?:[ \t]*=>?|:)[ \t]*)({VALUE})"#)),
@@ -142,10 +148,10 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             &["pass"],
             r#"(?i)(\b(?:machine[ \t]+\S+|default)[ \t]+login[ \t]+\S+[ \t]+password[ \t]+)([^\s"'\\]+)"#.to_owned(),
         ),
-        // Without quotes a bracket may begin a value too, where nothing structured can stand.
+        // An unquoted value may start with a bracket where it cannot be structured data.
         (OF_NAMES, format!(r#"(?i)(\b[\w./-]*(?:{NAMES}){ENDS}=)([{{(\[<][^\s"'\\:=]{{3,}})"#)),
         (&["pass"], format!(r"(?i)(\bpass=)({VALUE})")),
-        // A line of YAML: all of it is the value.
+        // A YAML line: the rest of the line is the value.
         (
             OF_NAMES,
             format!(
@@ -182,7 +188,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             )
             .to_owned(),
         ),
-        // As Redis is told, and as it repeats what it was told.
+        // Redis AUTH commands, as sent and as echoed by the server.
         (
             &["auth"],
             r#"(\bAUTH[ \t]+(?:[A-Za-z_.-]+[ \t]+)?)([^\s"'<>,]*[0-9][^\s"'<>]*(?:[ \t]+[^\s"'<>]*[0-9][^\s"'<>]*)?)"#
@@ -190,7 +196,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
         ),
         (&["auth"], r#"((?:^|> )AUTH[ \t]+)([^\s"'<>]+)[ \t\r]*$"#.to_owned()),
         (&["auth"], r#"(?i)(\\?"auth\\?"[ \t,]+(?:\\?"[^"\\]*\\?"[ \t,]+)?)(\\?"[^"\\]+\\?")"#.to_owned()),
-        // A login at a registry of images, as Docker keeps it.
+        // Registry credentials in a Docker config.
         (
             &["auth"],
             r#"(\\?"auth\\?"[ \t]*:[ \t]*)(\\?"(?:[A-Za-z0-9+/]{4}){2,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?\\?")"#
@@ -201,7 +207,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
     patterns.iter().map(|(words, pattern)| (mask(words), compiled(&format!("(?m){}", in_ascii(pattern))))).collect()
 });
 
-/// What secrets stand in, and each of them in it.
+/// Pairs of patterns: a context that contains secrets, and each secret within it.
 pub static WITHIN: LazyLock<[(u32, Regex, Regex); 2]> = LazyLock::new(|| {
     [
         (

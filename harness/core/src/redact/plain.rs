@@ -1,17 +1,17 @@
-//! Secrets that manifests tell in plain text. What must not be told is hidden when in doubt; here somebody is blamed for it, so paths,
-//! references, programs and keys to sort by are none.
+//! Detects plaintext secrets in manifests. Redaction errs towards hiding, but a match here is reported as a mistake, so
+//! paths, references, code and sort keys are excluded.
 
 use super::{harmless, names, sentences, shape, url};
 
-/// Says which names are keys of the system's own Secrets.
+/// Whether a name is a key of one of the system's own Secrets.
 pub type IsKey<'a> = &'a dyn Fn(&str) -> bool;
 
 /// Whether a variable of this name, or an entry that may become one, has a secret for its value.
 pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
-    // Data is sorted and spread by keys, too.
+    // Sort keys and partition keys are not secrets.
     let is_other_key = !names::is_sure(name) && name.to_lowercase().ends_with("key") && !sentences::is_random(value);
     let is_named = is_key(name) || (names::is_secret_variable(name) && !is_other_key);
-    // What connects without a URL names its parts: `host=db password=…`.
+    // A key/value connection string: `host=db password=…`.
     let connects = || names::is_connection(name, value) && !value.contains("://") && !shape::values(value).is_empty();
     (is_named && is_literal(value)) || has_password(value) || connects()
 }
@@ -21,7 +21,7 @@ pub fn is_in_arguments(words: &[&str], is_key: IsKey<'_>) -> bool {
     let command = names::Command::of(words);
     let follows = |pair: &[&str]| {
         // `-a` and `-p` are for passwords alone, in the programs that are known to take them.
-        command.announces_secret(pair[0]) && is_told(pair[0], pair[1], pair[0].len() == 2)
+        command.announces_secret(pair[0]) && is_secret_value(pair[0], pair[1], pair[0].len() == 2)
     };
     words.windows(2).any(follows) || words.iter().any(|word| is_in_text(word, is_key))
 }
@@ -37,31 +37,31 @@ fn is_in_line(line: &str, is_key: IsKey<'_>) -> bool {
     let is_set = line.split_once([':', '=']).is_some_and(|(name, value)| {
         let (name, value) = (bare(name.trim_start_matches("- ").trim_start_matches("export ")), bare(value));
         let is_own = is_key(&name);
-        (is_own || names::is_sure(&name)) && is_told(&name, &value, is_own)
+        (is_own || names::is_sure(&name)) && is_secret_value(&name, &value, is_own)
     });
     let mut words = line.split_whitespace();
     let is_directive = matches!(words.next(), Some("requirepass" | "masterauth"));
     is_set || has_password(line) || (is_directive && words.next().is_some_and(|word| is_word(&bare(word))))
 }
 
-/// Whether a value under a name in a text is a secret. Under all names but those of passwords stand ordinary words as well.
-fn is_told(name: &str, value: &str, is_certain: bool) -> bool {
+/// Whether a named value in a text is a secret. Unless the name denotes a password, the value must look random.
+fn is_secret_value(name: &str, value: &str, is_certain: bool) -> bool {
     let is_certain = is_certain || name.to_lowercase().contains("pass");
     is_word(value) && (is_certain || sentences::is_random(value))
 }
 
-/// A literal that is no expression of a program.
+/// Whether the value is a literal rather than a code expression.
 fn is_word(value: &str) -> bool {
     is_literal(value) && !value.contains([' ', '(', '[', '{', '<', '.'])
 }
 
-/// Neither a reference to what stands elsewhere, nor the place of a file, nor a word such as `disabled`.
+/// Whether the value is neither a reference, a file path nor a word such as `disabled`.
 fn is_literal(value: &str) -> bool {
     let is_place = value.starts_with('/') && !value.contains(['+', '=']);
     !harmless::is_harmless(value) && !is_place && !value.contains('$')
 }
 
-/// Whether a URL has a password. A user alone is none.
+/// Whether a URL contains a password. A user name alone does not count.
 fn has_password(text: &str) -> bool {
     let mut passwords = url::found(text).into_iter().filter(|span| text[..span.start].ends_with(':'));
     passwords.any(|span| !text[span].contains('$'))

@@ -1,18 +1,18 @@
-//! Secrets of many kinds, told by a program that has them from a Secret, in the encodings in which programs tell them.
+//! Tests that many kinds of secrets from a Secret are redacted in the encodings in which programs print them.
 
 use super::Redactor;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
 
-/// A value of a Secret, and what of it a program may tell alone.
+/// A Secret value, and the parts of it that a program may print on their own.
 struct Planted {
     kind: &'static str,
     value: String,
-    told: Vec<String>,
+    printed: Vec<String>,
 }
 
-/// Secrets that stand by themselves, by kind; then documents, in which a secret stands for each `{}`.
+/// Standalone secrets by kind. In `DOCUMENTS` below, each `{}` is replaced by a secret.
 const ALONE: [(&str, &[&str]); 14] = [
     ("a password", &["Tr0ub4dor&3xq", "hunter-zebra", "8fK!wq$2", "<pw>&amp;9'x"]),
     ("a passphrase", &["correct horse battery staple", "le café du coin 77"]),
@@ -63,38 +63,38 @@ const DOCUMENTS: [(&str, &str); 22] = [
 
 fn planted() -> Vec<Planted> {
     let alone = |(kind, values): (&'static str, &'static [&'static str])| {
-        values.iter().map(move |value| Planted { kind, value: (*value).to_owned(), told: vec![(*value).to_owned()] })
+        values.iter().map(move |value| Planted { kind, value: (*value).to_owned(), printed: vec![(*value).to_owned()] })
     };
     let mut all: Vec<Planted> = ALONE.into_iter().flat_map(alone).collect();
     for (number, (kind, document)) in DOCUMENTS.into_iter().enumerate() {
-        let (mut value, mut told) = (document.to_owned(), vec![]);
+        let (mut value, mut printed) = (document.to_owned(), vec![]);
         while value.contains("{}") {
-            let secret = format!("k{}dz{number}Qpw{}", told.len() + 4, 91 - number);
+            let secret = format!("k{}dz{number}Qpw{}", printed.len() + 4, 91 - number);
             value = value.replacen("{}", &secret, 1);
-            told.push(secret);
+            printed.push(secret);
         }
-        all.push(Planted { kind, value, told });
+        all.push(Planted { kind, value, printed });
     }
     let key = |what: &str| {
         format!("-----BEGIN {what}-----\nMIGHAgEAMBMGByqGSM49AgEGCC\nqGSM49AwEHBG0wawIBAQQg\n-----END {what}-----\n")
     };
     let lines = || vec!["MIGHAgEAMBMGByqGSM49AgEGCC".to_owned(), "qGSM49AwEHBG0wawIBAQQg".to_owned()];
     for kind in ["RSA PRIVATE KEY", "OPENSSH PRIVATE KEY", "PGP PRIVATE KEY BLOCK"] {
-        all.push(Planted { kind, value: key(kind), told: lines() });
+        all.push(Planted { kind, value: key(kind), printed: lines() });
     }
     let account = json!({"type": "service_account", "private_key": key("PRIVATE KEY")});
-    all.push(Planted { kind: "an account of Google", value: account.to_string(), told: lines() });
+    all.push(Planted { kind: "an account of Google", value: account.to_string(), printed: lines() });
     let login = STANDARD.encode("robot:x41pLmVx3nRt");
     let registry = json!({"auths": {"registry": {"auth": login}}});
     all.push(Planted {
         kind: "a login of a registry",
         value: registry.to_string(),
-        told: vec![login, "x41pLmVx3nRt".into()],
+        printed: vec![login, "x41pLmVx3nRt".into()],
     });
     all
 }
 
-/// The ways in which programs tell a text.
+/// The encodings in which programs print a text.
 fn encoded(text: &str) -> Vec<(&'static str, String)> {
     let json = |text: &str| Value::from(text).to_string().trim_matches('"').to_owned();
     let percent =
@@ -127,21 +127,21 @@ fn encoded(text: &str) -> Vec<(&'static str, String)> {
 }
 
 #[test]
-fn what_a_secret_holds_is_told_in_no_encoding() {
+fn secret_contents_leak_in_no_encoding() {
     let all = planted();
     let kinds = all.iter().map(|planted| planted.kind).collect::<std::collections::BTreeSet<_>>().len();
-    let count: usize = all.iter().map(|planted| planted.told.len()).sum();
+    let count: usize = all.iter().map(|planted| planted.printed.len()).sum();
     assert!(kinds >= 30 && count >= 60, "{count} values of {kinds} kinds");
     let mut leaks = vec![];
-    for Planted { kind, value, told } in all {
+    for Planted { kind, value, printed } in all {
         let redactor = Redactor::default();
         redactor.learn([&json!({"kind": "Secret", "data": {"A": STANDARD.encode(&value)}})]);
         for (secret, (how, text)) in
-            told.iter().flat_map(|secret| encoded(secret).into_iter().map(move |it| (secret, it)))
+            printed.iter().flat_map(|secret| encoded(secret).into_iter().map(move |it| (secret, it)))
         {
             let redacted = redactor.text(&format!("got {text} here"));
             if redacted.replace("\u{1b}[1;33m", "") != "got REDACTED here" {
-                leaks.push(format!("{kind}, {how}: {secret} is told as {redacted}"));
+                leaks.push(format!("{kind}, {how}: {secret} leaks as {redacted}"));
             }
         }
     }

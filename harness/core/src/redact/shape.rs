@@ -1,4 +1,4 @@
-//! What is a secret by its looks: private keys, tokens, credentials in URLs, and what follows a name such as `password`.
+//! Pattern-based secret detection: private keys, tokens, URL credentials, and values after a name such as `password`.
 
 use super::spans::{self, Span, shifted};
 use super::{blocks, harmless, pairs, patterns, sentences, url, view};
@@ -6,17 +6,17 @@ use regex::Regex;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-/// The text without what looks like a secret.
+/// The text with everything that looks like a secret redacted.
 pub fn without(text: &str) -> Cow<'_, str> {
     without_but(text, |_| false)
 }
 
-/// The same, where some values are known to be none.
+/// Like [`without`], but keeps the values for which `is_none` is true.
 pub fn without_but(text: &str, is_none: impl Fn(&str) -> bool) -> Cow<'_, str> {
     spans::covered(text, found(text).into_iter().filter(|span| !is_none(&text[span.clone()])).collect())
 }
 
-/// The secrets that a text holds by their looks, to be known elsewhere too.
+/// The values in a text that look like secrets, so that they can be redacted elsewhere too.
 pub fn values(text: &str) -> Vec<String> {
     found(text).into_iter().map(|span| text[span].to_owned()).collect()
 }
@@ -57,7 +57,7 @@ fn in_lines(lines: &str, words: u32) -> Vec<Span> {
     spans
 }
 
-/// The secrets that follow a name. What begins with a colon is no value, and may hold another name.
+/// The secrets that follow a name. A match that starts with a colon is not a value and is rescanned for another name.
 fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
     let (mut spans, mut from) = (Vec::new(), 0);
     while let Some(found) = pattern.captures_at(lines, from) {
@@ -70,13 +70,13 @@ fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
     spans
 }
 
-/// Lines with words that may announce a secret.
+/// Lines with keywords that may indicate a secret.
 struct Part {
     lines: Span,
     words: u32,
 }
 
-/// The lines that may hold secrets, each with those in which a quote of it goes on.
+/// The lines that may contain secrets, each extended to the end of a multi-line quoted string.
 fn announcing(text: &str) -> Vec<Part> {
     let mut parts: Vec<Part> = Vec::new();
     for (word, bit) in patterns::words(text) {
@@ -88,7 +88,7 @@ fn announcing(text: &str) -> Vec<Part> {
     parts
 }
 
-/// The line around a place, and those after it up to the one that ends a quote.
+/// The line that contains `at`, extended to the line that closes an open quote.
 fn lines(text: &str, at: usize) -> Span {
     const LINES: usize = 8;
     let start = text[..at].rfind('\n').map_or(0, |line| line + 1);
@@ -100,7 +100,7 @@ fn lines(text: &str, at: usize) -> Span {
     start..end
 }
 
-/// What of a value is secret: not its quotes, nor what follows it in a list. `None` where nothing is.
+/// The secret part of a value, excluding its quotes and any following list items. `None` if it is not a secret.
 fn secret(text: &str, value: &Span) -> Option<Span> {
     let whole = &text[value.clone()];
     let quote = ["\\\"", "\"", "'"].into_iter().find(|quote| whole.starts_with(quote));
@@ -114,7 +114,7 @@ fn secret(text: &str, value: &Span) -> Option<Span> {
 static PAIR: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^[,;&|]+\s*(?:$|\\?[\w.-]+[=:])").expect("the pattern is a constant of this module"));
 
-/// Where a value without quotes ends: before another name with its value, and before a bracket that was opened earlier.
+/// The end of an unquoted value: before the next name/value pair, and before an unmatched closing bracket.
 fn end(value: &str) -> usize {
     let separators = value.match_indices([',', ';', '&', '|']).map(|(at, _)| at);
     let is_end = |at: &usize| PAIR.is_match(&value[*at..]) || harmless::is_reference(&value[..*at]);

@@ -1,10 +1,10 @@
-//! Tables of what looks like a secret, and of what only looks a little like one.
+//! Table tests of pattern-based redaction, including near misses.
 
 use super::Redactor;
 
 #[test]
-fn what_follows_a_name_goes_to_its_end_and_what_comes_after_stays() {
-    for (text, told) in [
+fn named_values_are_redacted_exactly_to_their_end() {
+    for (text, redacted) in [
         ("password=abc,rest-9", "password=REDACTED"),
         ("password=abc&rest-9", "password=REDACTED"),
         ("password=abc(rest-9", "password=REDACTED"),
@@ -44,13 +44,13 @@ fn what_follows_a_name_goes_to_its_end_and_what_comes_after_stays() {
         ("script: |\n  one\n", "script: |\n  one\n"),
         ("<password>abc</password>", "<password>REDACTED</password>"),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn what_servers_tell_and_databases_are_told_goes() {
-    for (text, told) in [
+fn secrets_in_server_logs_and_sql_are_redacted() {
+    for (text, redacted) in [
         ("login with password hunterGammaRoad", "login with password REDACTED"),
         ("login with password failed", "login with password failed"),
         ("CREATE USER a IDENTIFIED BY 'PqzPptEJ'", "CREATE USER a IDENTIFIED BY 'REDACTED'"),
@@ -63,13 +63,13 @@ fn what_servers_tell_and_databases_are_told_goes() {
         ("admin:$apr1$cnqcMUP6$n0a0uARxlNtencYFJEeAgY", "admin:REDACTED"),
         ("https://outlook.office.com/webhook/4i9D@x/y", "https://outlook.office.com/webhook/REDACTED"),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn credentials_of_urls_go_whatever_letters_they_have() {
-    for (text, told) in [
+fn url_credentials_are_redacted_despite_special_characters() {
+    for (text, redacted) in [
         ("redis://:/pw@h:6379", "redis://:REDACTED@h:6379"),
         ("redis://:12345/pw@h", "redis://:REDACTED@h"),
         ("redis://u:ab@rest@h", "redis://u:REDACTED@h"),
@@ -82,13 +82,13 @@ fn credentials_of_urls_go_whatever_letters_they_have() {
         ("redis://:$(PASS)@h", "redis://:$(PASS)@h"),
         ("redis://h:6379/0?name=a@b", "redis://h:6379/0?name=a@b"),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn what_programs_are_told_on_their_lines_goes() {
-    for (text, told) in [
+fn secrets_in_commands_and_cookies_are_redacted() {
+    for (text, redacted) in [
         ("AUTH abc9", "AUTH REDACTED"),
         ("W16 AUTH app abc-9", "W16 AUTH app REDACTED"),
         ("127.0.0.1:6379> AUTH hunter", "127.0.0.1:6379> AUTH REDACTED"),
@@ -102,12 +102,12 @@ fn what_programs_are_told_on_their_lines_goes() {
         ("mysql -h db -pabc shop", "mysql -h db -pREDACTED shop"),
         ("{\"auths\":{\"r\":{\"auth\":\"dXNlcjpwdzEyMw==\"}}}", "{\"auths\":{\"r\":{\"auth\":\"REDACTED\"}}}"),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn keys_and_tokens_go_by_how_they_look() {
+fn keys_and_tokens_are_redacted_by_format() {
     let long = "a1B2c3D4e5".repeat(4);
     let seed = format!("SU{}", "ABCDEFG2".repeat(7));
     for token in [
@@ -130,8 +130,8 @@ fn keys_and_tokens_go_by_how_they_look() {
 }
 
 #[test]
-fn secrets_in_headers_and_sentences_go() {
-    for (text, told) in [
+fn secrets_in_headers_and_sentences_are_redacted() {
+    for (text, redacted) in [
         ("Authorization: \"ApiKey abcdefg\"", "Authorization: \"ApiKey REDACTED\""),
         ("proxy_set_header Authorization \"Basic abcdefg\";", "proxy_set_header Authorization \"Basic REDACTED\";"),
         ("[\"Authorization\", \"Splunk abcdefg\"]", "[\"Authorization\", \"Splunk REDACTED\"]"),
@@ -158,12 +158,12 @@ fn secrets_in_headers_and_sentences_go() {
             "\u{1b}[32mpassword\u{1b}[0m=\u{1b}[33mREDACTED\u{1b}[0m x",
         ),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn bare_words_of_sentences_go_where_they_are_secrets() {
+fn unquoted_secrets_in_log_messages_are_redacted() {
     for text in [
         "login with password {} refused",
         "bad password {}",
@@ -177,17 +177,17 @@ fn bare_words_of_sentences_go_where_they_are_secrets() {
         "machine x login bob password {}",
     ] {
         for secret in ["qVbydATzVAvt", "correct-horse-battery", "tRoub4dor"] {
-            let told = Redactor::default().text(&text.replace("{}", secret));
-            assert_eq!(told, text.replace("{}", "REDACTED"));
-            assert_eq!(Redactor::default().text(&told), told, "nothing more goes the second time");
+            let redacted = Redactor::default().text(&text.replace("{}", secret));
+            assert_eq!(redacted, text.replace("{}", "REDACTED"));
+            assert_eq!(Redactor::default().text(&redacted), redacted, "redaction is idempotent");
         }
     }
-    for (text, told) in [
+    for (text, redacted) in [
         ("login with password hunter refused", "login with password REDACTED refused"),
         ("wrong password hunter for user bob", "wrong password REDACTED for user bob"),
         ("token hunter was rejected", "token REDACTED was rejected"),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
@@ -219,8 +219,8 @@ fn sentences_about_secrets_stay() {
 }
 
 #[test]
-fn values_beside_their_names_and_arguments_go() {
-    for (text, told) in [
+fn name_value_pairs_and_arguments_are_redacted() {
+    for (text, redacted) in [
         (r#"{"name":"DB_PASSWORD","value":"a b"}"#, r#"{"name":"DB_PASSWORD","value":"REDACTED"}"#),
         (r#"{\"name\":\"DB_PASSWORD\",\"value\":\"ab\"}"#, r#"{\"name\":\"DB_PASSWORD\",\"value\":\"REDACTED\"}"#),
         (r#"{"name":"LOG_LEVEL","value":"debug"}"#, r#"{"name":"LOG_LEVEL","value":"debug"}"#),
@@ -237,13 +237,13 @@ fn values_beside_their_names_and_arguments_go() {
         (r#"["mysql","-p","qVbydATzVAvt"]"#, r#"["mysql","-p","REDACTED"]"#),
         (r#"["mysql","-p","shop"]"#, r#"["mysql","-p","shop"]"#),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn addresses_of_webhooks_go_and_the_service_stays() {
-    for (text, told) in [
+fn webhook_urls_are_redacted_except_for_the_service() {
+    for (text, redacted) in [
         ("https://hooks.slack.com/services/T0AB/B0CD/xyz", "https://hooks.slack.com/services/REDACTED"),
         ("https://discord.com/api/webhooks/12345/abcdef", "https://discord.com/api/webhooks/REDACTED"),
         ("POST https://api.telegram.org/bot12345:abcde/sendMessage", "POST https://api.telegram.org/botREDACTED"),
@@ -253,12 +253,12 @@ fn addresses_of_webhooks_go_and_the_service_stays() {
             "url='https://x.webhook.office.com/webhookb2/REDACTED'",
         ),
     ] {
-        assert_eq!(Redactor::default().text(text), told);
+        assert_eq!(Redactor::default().text(text), redacted);
     }
 }
 
 #[test]
-fn what_is_no_secret_stays() {
+fn non_secrets_are_kept() {
     for text in [
         "login with password authentication",
         "using token from /var/run/secrets/token of pod orders-6d5f",

@@ -1,4 +1,4 @@
-//! Tables of what must go and of what must stay, and properties that hold of every secret.
+//! Table tests of what is redacted and what is kept, and property tests over arbitrary secrets.
 
 use super::*;
 use base64::Engine as _;
@@ -15,9 +15,9 @@ fn knowing(values: &[&str]) -> Redactor {
 }
 
 #[test]
-fn what_looks_like_a_secret_goes() {
+fn secret_like_text_is_redacted() {
     let nothing = Redactor::default();
-    for (text, told) in [
+    for (text, redacted) in [
         ("redis://:hunter2@redis:6379/0", "redis://:REDACTED@redis:6379/0"),
         ("nats://user:pa/ss@nats:4222", "nats://user:REDACTED@nats:4222"),
         ("nats://s3cr3t@nats:4222", "nats://REDACTED@nats:4222"),
@@ -38,12 +38,12 @@ fn what_looks_like_a_secret_goes() {
         ("a\n-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\nb", "a\nREDACTED\nb"),
         ("-----BEGIN PRIVATE KEY-----\nMHcC, and then it was cut", "REDACTED"),
     ] {
-        assert_eq!(nothing.text(text), told);
+        assert_eq!(nothing.text(text), redacted);
     }
 }
 
 #[test]
-fn what_only_speaks_of_secrets_stays() {
+fn mentions_of_secrets_are_kept() {
     let nothing = Redactor::default();
     for text in [
         "secret \"orders-tls\" not found",
@@ -69,7 +69,7 @@ fn what_only_speaks_of_secrets_stays() {
 }
 
 #[test]
-fn a_value_of_a_secret_goes_wherever_and_however_it_stands() {
+fn secret_value_is_redacted_in_any_context_and_encoding() {
     let secret = "pl4nted/se+cret\"1";
     let redactor = knowing(&[secret]);
     let encoded = |text: String| STANDARD.encode(text);
@@ -83,16 +83,16 @@ fn a_value_of_a_secret_goes_wherever_and_however_it_stands() {
         encoded(format!("us:{secret}!")),
         encoded(format!("usr:{secret} and more")),
     ] {
-        for told in [redactor.text(&text), redactor.lines(&text)] {
-            assert!(told.contains(REDACTED), "{text} became {told}");
-            assert!(!told.contains("pl4nted") && !told.contains("se+cret"), "{text} became {told}");
+        for redacted in [redactor.text(&text), redactor.lines(&text)] {
+            assert!(redacted.contains(REDACTED), "{text} became {redacted}");
+            assert!(!redacted.contains("pl4nted") && !redacted.contains("se+cret"), "{text} became {redacted}");
         }
     }
     assert_eq!(redactor.text(&STANDARD.encode(secret)), REDACTED, "nothing of an encoding is left over");
 }
 
 #[test]
-fn what_is_secret_inside_a_secret_is_known_by_itself() {
+fn embedded_secrets_are_redacted_on_their_own() {
     let key =
         "-----BEGIN PRIVATE KEY-----\nMIGHAgEAMBMGByqGSM49AgEGCC\nqGSM49AwEHBG0wawIBAQQg\n-----END PRIVATE KEY-----\n";
     let redactor = knowing(&["redis://app:url-pw-77@redis:6379", key, "authorization {\n  password: conf-pw-88\n}\n"]);
@@ -103,20 +103,20 @@ fn what_is_secret_inside_a_secret_is_known_by_itself() {
 }
 
 #[test]
-fn names_that_everybody_knows_are_no_secrets() {
+fn public_names_are_not_redacted() {
     let redactor = knowing(&["orders-redis", "default", "short"]);
     assert_eq!(redactor.text("orders-redis in default is short"), "orders-redis in default is short");
 }
 
 #[test]
-fn a_contract_tells_which_secrets_it_means() {
+fn secret_names_in_a_contract_are_kept() {
     let redactor = Redactor::default().naming(["orders-redis".to_owned()]);
     let text = "password: {secret: orders-redis, key: password}\npassword: orders-9";
     assert_eq!(redactor.text(text), "password: {secret: orders-redis, key: password}\npassword: REDACTED");
 }
 
 #[test]
-fn objects_lose_what_is_secret_by_its_place() {
+fn objects_are_redacted_by_position() {
     let redactor = Redactor::default();
     let pod = json!({
         "kind": "Pod",
@@ -130,8 +130,8 @@ fn objects_lose_what_is_secret_by_its_place() {
             "command": ["redis-cli", "-a", "x-7", "PING"], "args": ["--requirepass", "x-8", "--token=x-9", "--port", "1"]}],
             "volumes": [{"projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}]},
     });
-    let told = redactor.object(pod);
-    let text = told.to_string();
+    let redacted = redactor.object(pod);
+    let text = redacted.to_string();
     assert!(!text.contains("x-"), "{text}");
     for kept in ["\"token\"", "$(OTHER)", "\"--port\",\"1\"", "REDIS_PASSWORD", "redis://:REDACTED@redis"] {
         assert!(text.contains(kept), "{kept} is not in {text}");
@@ -173,9 +173,9 @@ proptest! {
         prop_assume!(!secret.trim().to_lowercase().contains("redacted") && secret.trim().len() >= 8);
         let redactor = knowing(&[&secret]);
         for text in [format!("{before}{secret}{after}"), STANDARD.encode(format!("{before}{secret}{after}"))] {
-            let told = redactor.text(&text);
-            prop_assert!(!told.contains(secret.trim()), "{text} became {told}");
-            prop_assert!(!told.contains(&STANDARD.encode(&secret)), "{text} became {told}");
+            let redacted = redactor.text(&text);
+            prop_assert!(!redacted.contains(secret.trim()), "{text} became {redacted}");
+            prop_assert!(!redacted.contains(&STANDARD.encode(&secret)), "{text} became {redacted}");
         }
     }
 

@@ -1,13 +1,13 @@
-//! What may be secret in a document that a Secret holds, whatever its format and whatever the names in it say: a file of users,
-//! the settings of a program, a list without any names.
+//! Candidate secrets in a document stored in a Secret, regardless of its format and key names: a user file, a
+//! configuration file, a plain list.
 
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// Shorter ones are as often a part of the format.
+/// Shorter tokens are just as likely to be part of the format.
 const SHORTEST: usize = 8;
 
-/// What has letters and digits and is no secret: texts about a system are full of it.
+/// Common non-secret strings that mix letters and digits.
 static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
     let forms = [
         // A host, a path or both, perhaps with a scheme, a port and a query.
@@ -17,7 +17,7 @@ static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
         r"(?:/[a-z0-9._~-]+)+/?",
         // A name with its number: a pod of a StatefulSet, a region, a zone.
         r"[a-z][a-z_.-]*[0-9]{1,2}[a-z]?",
-        // A version, perhaps of an image; an amount; a day.
+        // A version or image tag; a quantity; a timestamp.
         r"(?:[a-z][a-z/-]*:)?v?[0-9]+(?:\.[0-9]+)+(?:[+-][a-z0-9.]+)?",
         r"[0-9]+[A-Za-z]{1,3}",
         r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.+Z-]*",
@@ -27,7 +27,7 @@ static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("^(?:{})$", forms.join("|"))).expect("the pattern is a constant of this module")
 });
 
-/// Words of a document in which letters and digits are mixed as nobody would who names something.
+/// The random-looking words of a document.
 pub fn of(document: &str) -> impl Iterator<Item = &str> {
     let is_end = |letter: char| letter.is_whitespace() || "\"'`,;<>{}[]()|&?\\".contains(letter);
     document.split(is_end).filter_map(|word| values(word).filter(|value| is_random(value)).last())
@@ -41,7 +41,7 @@ fn values(word: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether letters and digits are mixed in a word as nobody would who names something.
+/// Whether a word looks random: it is long enough, mixes letters and digits, and has no ordinary form.
 pub fn is_random(word: &str) -> bool {
     let has = |is: fn(&u8) -> bool| word.as_bytes().iter().any(is);
     word.len() >= SHORTEST && has(u8::is_ascii_alphabetic) && has(u8::is_ascii_digit) && !is_ordinary(word)

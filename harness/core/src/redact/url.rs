@@ -1,4 +1,4 @@
-//! Secrets in URLs: what stands before the host.
+//! Secrets in the user info of URLs.
 
 use super::harmless;
 use super::spans::{Span, shifted};
@@ -6,9 +6,9 @@ use regex::Regex;
 use std::sync::LazyLock;
 
 static URL: LazyLock<Regex> = LazyLock::new(|| compiled(r#"\b([a-zA-Z][a-zA-Z0-9+.-]*)://([^\s"'<>]+)"#));
-/// Where in a list of URLs the next begins.
+/// The start of the next URL in a list.
 static NEXT: LazyLock<Regex> = LazyLock::new(|| compiled(r"[,;|][a-zA-Z][a-zA-Z0-9+.-]*://"));
-/// `user:password@tcp(host)`, as drivers of Go write it.
+/// `user:password@tcp(host)`, the DSN format of Go drivers.
 static DRIVER: LazyLock<Regex> = LazyLock::new(|| compiled(r#"\b[\w.-]+:([^\s"'<>]+)@(?:tcp|unix)\("#));
 
 fn compiled(pattern: &str) -> Regex {
@@ -32,11 +32,12 @@ pub fn found(line: &str) -> Vec<Span> {
     spans
 }
 
-/// Of what follows `scheme://`: what stands between the first colon and the last `@`, or all before the `@`.
+/// The secret in the text after `scheme://`: from the first colon to the last `@`, or without a colon everything before
+/// the `@`.
 fn secret(scheme: &str, rest: &str) -> Option<Span> {
     let is_web = ["http", "https", "ws", "wss"].contains(&scheme.to_lowercase().as_str());
     let of_host = rest.find(['/', '?', '#']).unwrap_or(rest.len());
-    // Outside the web a path holds no `@`, so that one that follows a slash belongs to a password with a slash.
+    // Paths of non-web URLs contain no `@`, so an `@` after a slash means that the password contains a slash.
     let path = rest.find('?').unwrap_or(rest.len());
     let end = if is_web { rest[..of_host].rfind('@') } else { rest[..path].rfind('@') };
     let end = end.or_else(|| rest.rfind('@').filter(|_| is_broken(&rest[..of_host])))?;
@@ -48,7 +49,7 @@ fn secret(scheme: &str, rest: &str) -> Option<Span> {
     (!span.is_empty()).then_some(span)
 }
 
-/// Whether what looks like a host and its port is none: its port is no number, or there is no host.
+/// Whether an apparent `host:port` is invalid: the port is not a number, or the host is empty.
 fn is_broken(authority: &str) -> bool {
     let Some((host, port)) = authority.split_once(':') else { return false };
     let is_port = (1..6).contains(&port.len()) && port.bytes().all(|byte| byte.is_ascii_digit());

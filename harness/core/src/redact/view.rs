@@ -1,27 +1,28 @@
-//! A text read as a decoder would read it, and where in the text each part of that stands.
+//! Decoded views of a text, with offsets that map back to the original.
 //!
-//! Encoders differ in what they encode and how; a text that is decoded shows a secret whichever of them wrote it.
+//! Encoders differ in what they escape and how. Searching the decoded text finds a secret regardless of the encoder.
 
 use super::spans::Span;
 
-/// A text read differently.
+/// A decoded text.
 pub struct View {
     pub bytes: Vec<u8>,
     jumps: Vec<Jump>,
 }
 
-/// From `at` on the view goes on with what stands at `after` in the text; what comes before it ends at `before` there.
+/// An offset mapping: at view offset `at`, the preceding part ends at text offset `before` and the next starts at
+/// `after`.
 struct Jump {
     at: usize,
     before: usize,
     after: usize,
 }
 
-/// What is read at one place: these bytes, in place of so many of the text.
+/// One decoding step: the decoded bytes and the number of input bytes consumed.
 type Step = (Vec<u8>, usize);
 
 impl View {
-    /// `None` where nothing reads differently.
+    /// `None` if decoding changes nothing.
     fn of(text: &[u8], step: impl Fn(&[u8], usize) -> Option<Step>) -> Option<Self> {
         let mut view = Self { bytes: Vec::new(), jumps: Vec::new() };
         let (mut copied, mut at) = (0, 0);
@@ -43,7 +44,7 @@ impl View {
         (!view.jumps.is_empty()).then_some(view)
     }
 
-    /// Where a part of the view stands in the text.
+    /// Maps a span of the view to the original text.
     pub fn in_text(&self, part: &Span) -> Span {
         let begun = self.jumps.partition_point(|jump| jump.at <= part.start);
         let start =
@@ -57,7 +58,7 @@ impl View {
     }
 }
 
-/// As one line: without ends of lines, indentation, and the times that logs put before lines.
+/// The text joined into one line, without line breaks, indentation and log timestamps.
 pub fn joined(text: &[u8]) -> Option<View> {
     View::of(text, |text, at| {
         let is_end = text[at] == b'\n' || (text[at] == b'\r' && text.get(at + 1) == Some(&b'\n'));
@@ -74,7 +75,7 @@ pub fn joined(text: &[u8]) -> Option<View> {
     })
 }
 
-/// Length of a time as container logs carry it.
+/// The length of a leading container log timestamp.
 fn time(text: &[u8]) -> Option<usize> {
     const FORM: &[u8] = b"0000-00-00T00:00:00";
     let fits = |(byte, form): (&u8, &u8)| if *form == b'0' { byte.is_ascii_digit() } else { byte == form };
@@ -85,7 +86,7 @@ fn time(text: &[u8]) -> Option<usize> {
     Some(FORM.len() + text[FORM.len()..].iter().take_while(zone).count())
 }
 
-/// Without the colours that programs give to a terminal.
+/// The text without ANSI colour codes.
 pub fn without_colours(text: &[u8]) -> Option<View> {
     View::of(text, |text, at| {
         let escapes: [&[u8]; 3] = [b"\x1b[", br"\u001b[", br"\x1b["];
@@ -122,7 +123,7 @@ pub fn unescaped(text: &[u8]) -> Option<View> {
     })
 }
 
-/// `\u00e4`, or two of them for a letter beyond the first plane.
+/// Decodes `\u00e4`, or a surrogate pair.
 fn unicode(text: &[u8], at: usize) -> Option<Step> {
     let unit = |at: usize| {
         let is_one = text.get(at..at + 2)? == br"\u";

@@ -1,43 +1,44 @@
-//! When an autoscaler removes pods once there is less to do, by `spec.behavior.scaleDown`, and whether it did.
+//! Checks an autoscaler's scale-down timing against `spec.behavior.scaleDown`.
 
-use super::{LOOKS_EVERY, Policy, is_disabled};
+use super::{Policy, SYNC_PERIOD, is_disabled};
 use serde_json::Value;
 use std::time::Duration;
 
-/// An autoscaler may have seen the last need one look before the load ended, and a busy machine measures times badly.
+/// The autoscaler's last high recommendation may be one sync period before the load ended, and timing is imprecise on a
+/// busy machine.
 const TOLERANCE: Duration = Duration::from_secs(30);
 
-/// It may take 45 s until metrics show that the load has ended, and a busy machine takes longer.
+/// Metrics may take 45 s to show that the load has ended, and longer on a busy machine.
 const LATE_AT_MOST: Duration = Duration::from_secs(90);
 
-/// How an autoscaler removes pods.
+/// An autoscaler's scale-down rules.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ScaleDown {
-    /// The highest need within this time counts.
+    /// The stabilization window: the highest recommendation within it applies.
     window: Duration,
     policies: Vec<Policy>,
-    /// Whether the policy counts that removes least, and not the one that removes most.
+    /// Whether `selectPolicy` is `Min`: the policy that removes the fewest pods applies.
     takes_least: bool,
     is_disabled: bool,
 }
 
-/// What became of the pods of an autoscaler after the load. Times begin with the end of the load or the last pod that was added.
+/// The outcome of a scale-down. Durations start at the end of the load or at the last scale-up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ScaledDown {
     /// The minimum was reached after that time.
     ToMinimum(Duration),
-    /// No pod was removed, and none may be.
+    /// Scale-down is disabled, and no pod was removed.
     NotAtAll,
-    /// So few pods are left, which is less than the minimum.
+    /// The replica count dropped to this value, below the minimum.
     BelowMinimum(u32),
-    /// The first pod was removed after that time: within the stabilization window, or although none may be.
+    /// The first pod was removed after that time: within the stabilization window, or although scale-down is disabled.
     TooSoon(Duration),
-    /// So many pods were left when there had to be no more than the minimum, after that time.
+    /// This many pods were left after that time, when the minimum should have been reached.
     TooLate(u32, Duration),
 }
 
 impl ScaleDown {
-    /// From `spec.behavior.scaleDown`, with the defaults of Kubernetes where it says nothing.
+    /// Parses `spec.behavior.scaleDown`, with the Kubernetes defaults for missing fields.
     pub fn of(rules: &Value) -> Self {
         const WINDOW: u64 = 300;
         Self {
@@ -48,19 +49,19 @@ impl ScaleDown {
         }
     }
 
-    /// How long no pod is removed after the last need; nothing where none ever is.
+    /// The stabilization window, or `None` if scale-down is disabled.
     pub fn window(&self) -> Option<Duration> {
         (!self.is_disabled).then_some(self.window)
     }
 
-    /// How long it may take from the end of the load until so many pods have become as few as `least`. Where no pod may be
-    /// removed, it is the time after which one would be gone by default.
+    /// The maximum time from the end of the load to scale from `pods` down to `least`. If scale-down is disabled, the
+    /// time after which a pod would otherwise have been removed.
     pub fn takes_at_most(&self, pods: u32, least: u32) -> Duration {
         let removing = if self.is_disabled { 0 } else { self.removing(pods.into(), least.into()) };
         self.window + LATE_AT_MOST + Duration::from_secs(removing)
     }
 
-    /// The seconds that the policies need for it.
+    /// The seconds that the policies need to scale from `pods` down to `least`.
     fn removing(&self, mut pods: u64, least: u64) -> u64 {
         let (mut now, mut removed) = (0, Vec::new());
         while pods > least {
@@ -69,13 +70,13 @@ impl ScaleDown {
             let left = allowed.unwrap_or(least).clamp(least, pods);
             removed.push((now, pods - left));
             pods = left;
-            now += LOOKS_EVERY;
+            now += SYNC_PERIOD;
         }
         now
     }
 
-    /// Judges how many pods there were to be since the load ended: `course` has each number with the time when it was first seen.
-    /// Nothing while that is still open.
+    /// Judges the desired replica counts since the load ended: `course` has each count with the time when it was first
+    /// seen. `None` while the outcome is still open.
     pub fn judge(&self, course: &[(Duration, u32)], least: u32, now: Duration) -> Option<ScaledDown> {
         let (last_change, pods) = *course.last()?;
         let removal = first_removal(course);
@@ -99,14 +100,15 @@ impl ScaleDown {
     }
 }
 
-/// What there was before the first pod was removed, with the time since when, and the time of the removal.
+/// The entry of `course` before the first scale-down, and the time of that scale-down.
 pub fn first_removal(course: &[(Duration, u32)]) -> Option<((Duration, u32), Duration)> {
     let mut changes = course.iter().zip(course.iter().skip(1));
     changes.find(|(before, after)| after.1 < before.1).map(|(before, after)| (*before, after.0))
 }
 
 impl Policy {
-    /// The fewest pods that it leaves now. A removal counts for one look longer than its period, since looks are not punctual.
+    /// The lowest replica count that the policy allows now. A removal counts for one sync longer than its period, since
+    /// syncs jitter.
     fn leaves(&self, pods: u64, removed: &[(u64, u64)], now: u64) -> u64 {
         let recent = removed.iter().filter(|(at, _)| now - at <= self.period);
         let before = pods + recent.map(|(_, count)| count).sum::<u64>();
@@ -133,7 +135,7 @@ mod tests {
         for (rules, pods, removing) in [
             (json!(null), 20, 15),
             (json!({"policies": []}), 2, 0),
-            // A pod each minute, and one look more between two of them.
+            // One pod per minute, plus one sync period between removals.
             (json!({"policies": [tenth]}), 4, 75 + 15),
             (json!({"policies": [two]}), 6, 45 + 15),
             (json!({"policies": [tenth, two]}), 6, 45 + 15),
@@ -145,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_go_after_the_window_and_down_to_the_minimum() {
+    fn scales_down_to_the_minimum_after_the_window() {
         let by_default = json!(null);
         let (at_once, never) = (json!({"stabilizationWindowSeconds": 0}), json!({"selectPolicy": "Disabled"}));
         for (rules, course, now, expected) in [
@@ -156,7 +158,7 @@ mod tests {
             (&by_default, &[(0, 6)], 406, Some(ScaledDown::TooLate(6, seconds(406)))),
             (&by_default, &[(0, 6), (60, 5)], 60, Some(ScaledDown::TooSoon(seconds(60)))),
             (&by_default, &[(0, 6), (290, 1)], 290, Some(ScaledDown::BelowMinimum(1))),
-            // It had not yet seen that the load was over.
+            // The autoscaler had not yet seen that the load was over.
             (&by_default, &[(0, 4), (20, 6), (290, 2)], 290, Some(ScaledDown::ToMinimum(seconds(270)))),
             (&by_default, &[(0, 4), (40, 6), (290, 2)], 290, Some(ScaledDown::TooSoon(seconds(250)))),
             (&at_once, &[(0, 6), (5, 2)], 5, Some(ScaledDown::ToMinimum(seconds(5)))),

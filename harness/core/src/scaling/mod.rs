@@ -1,4 +1,4 @@
-//! When an autoscaler adds and removes pods by `spec.behavior`, and whether it did.
+//! Checks a HorizontalPodAutoscaler's scaling against its `spec.behavior`.
 //!
 //! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale, "Configurable scaling behavior".
 //!
@@ -11,10 +11,10 @@ pub mod up;
 use crate::manifests::list;
 use serde_json::Value;
 
-/// Autoscalers look at their metrics so often, in seconds.
-const LOOKS_EVERY: u64 = 15;
+/// The autoscaler's sync period, in seconds.
+const SYNC_PERIOD: u64 = 15;
 
-/// So many pods, or percent of them, may be added or removed within a period.
+/// A scaling policy: the number or percentage of pods that may be added or removed per period.
 #[derive(Debug, Clone, PartialEq)]
 struct Policy {
     is_percent: bool,
@@ -24,7 +24,7 @@ struct Policy {
 }
 
 impl Policy {
-    /// Those of `scaleUp` or `scaleDown`, or else the defaults.
+    /// The policies of `scaleUp` or `scaleDown`, or the defaults if there are none.
     fn all(rules: &Value, defaults: &[Self]) -> Vec<Self> {
         let policy = |policy: &Value| {
             let (value, period) = (policy["value"].as_u64()?, policy["periodSeconds"].as_u64()?);
@@ -35,7 +35,7 @@ impl Policy {
     }
 }
 
-/// Whether these rules let no pod be added, or none be removed.
+/// Whether these rules disable scaling in their direction.
 pub fn is_disabled(rules: &Value) -> bool {
     rules["selectPolicy"] == "Disabled"
 }

@@ -1,33 +1,34 @@
-//! How fast an autoscaler adds pods while it needs its maximum, by `spec.behavior.scaleUp`, and whether it did.
+//! Checks an autoscaler's scale-up rate against `spec.behavior.scaleUp`, under a load that needs its maximum.
 
-use super::{LOOKS_EVERY, Policy};
+use super::{Policy, SYNC_PERIOD};
 use serde_json::Value;
 use std::time::Duration;
 
-/// Changes are seen later than they are made, and a busy machine measures times badly.
+/// Changes are observed with a delay, and timing is imprecise on a busy machine.
 const TOLERANCE: Duration = Duration::from_secs(10);
 
-/// How an autoscaler adds pods.
+/// An autoscaler's scale-up rules.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ScaleUp {
-    /// The lowest need within this time counts.
+    /// The stabilization window: the lowest recommendation within it applies.
     window: Duration,
     policies: Vec<Policy>,
-    /// Whether the policy counts that adds least, and not the one that adds most.
+    /// Whether `selectPolicy` is `Min`: the policy that adds the fewest pods applies.
     takes_least: bool,
 }
 
-/// How an autoscaler has left the pace of its rules.
+/// A deviation from the configured scale-up rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OffPace {
-    /// It went to so many `pods` at a time when no more were `allowed`.
+    /// The autoscaler scaled to `pods` when at most `allowed` were allowed.
     TooFast { pods: u32, allowed: u32 },
-    /// Within the time `after`, which ended `at` that time of the course, it went from `before` to `pods`; `due` were promised.
+    /// In the interval of length `after` that ended at `at`, the autoscaler scaled from `before` to `pods` instead of
+    /// `due`.
     TooSlow { before: u32, pods: u32, due: u32, after: Duration, at: Duration },
 }
 
 impl ScaleUp {
-    /// From `spec.behavior.scaleUp`, with the defaults of Kubernetes where it says nothing.
+    /// Parses `spec.behavior.scaleUp`, with the Kubernetes defaults for missing fields.
     pub fn of(rules: &Value) -> Self {
         let defaults =
             [Policy { is_percent: true, value: 100, period: 15 }, Policy { is_percent: false, value: 4, period: 15 }];
@@ -64,14 +65,14 @@ impl ScaleUp {
         now: Duration,
     ) -> Option<OffPace> {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
-        // A look that comes a moment before the end of the period adds nothing.
-        let after = Duration::from_secs(longest + LOOKS_EVERY) + TOLERANCE;
+        // A sync just before the end of the period adds no pods.
+        let after = Duration::from_secs(longest + SYNC_PERIOD) + TOLERANCE;
         let at = since + after;
         let (pods, due) = (pods_at(course, at)?, self.allowed(|_| before).min(most));
         (at <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after, at })
     }
 
-    /// The most pods that the policies allow, by how many there were when the period of each began.
+    /// The highest replica count that the policies allow, given the count at the start of each policy's period.
     fn allowed(&self, began_with: impl Fn(&Policy) -> u32) -> u32 {
         let allowed = self.policies.iter().map(|policy| policy.reaches(began_with(policy).into()));
         let allowed = if self.takes_least { allowed.min() } else { allowed.max() };
@@ -84,7 +85,7 @@ fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
 }
 
 impl Policy {
-    /// The most pods that it makes of so many within its period.
+    /// The highest replica count that the policy allows within one period, starting from `pods`.
     fn reaches(&self, pods: u64) -> u64 {
         match self.is_percent {
             true => pods.saturating_mul(self.value.saturating_add(100)).div_ceil(100),
@@ -99,7 +100,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn pods_come_no_faster_and_no_slower_than_the_policies_say() {
+    fn scale_up_rate_must_match_the_policies() {
         let seconds = Duration::from_secs;
         let doubles = json!({"policies": [{"type": "Percent", "value": 100, "periodSeconds": 15}]});
         let one_a_minute = json!({"policies": [{"type": "Pods", "value": 1, "periodSeconds": 60}]});
@@ -110,7 +111,7 @@ mod tests {
             |before, pods, due| Some(OffPace::TooSlow { before, pods, due, after: seconds(40), at: seconds(60) });
         for (rules, course, now, expected) in [
             (&doubles, &[(0, 2), (20, 4), (35, 8), (50, 10)][..], 200, None),
-            // Every other look comes a moment too early.
+            // Every other sync is slightly too early.
             (&doubles, &[(0, 2), (20, 4), (50, 8), (80, 10)], 80, None),
             (&doubles, &[(0, 2), (20, 6), (35, 10)], 35, fast(6, 4)),
             (&by_default, &[(0, 2), (20, 6), (35, 10)], 35, None),

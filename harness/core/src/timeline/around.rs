@@ -1,4 +1,4 @@
-//! The operations around a moment, as a person reads them.
+//! The operations around a point in time, formatted for reports.
 
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome, Reply};
 use schemars::JsonSchema;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Operations {
     pub shown: Vec<OperationSeen>,
-    /// How many of the same client and group lie between those that are shown.
+    /// The number of omitted operations of the same client and group between those shown.
     pub left_out: u64,
 }
 
@@ -22,17 +22,18 @@ impl Operations {
 pub struct OperationSeen {
     /// Milliseconds since 1970.
     pub at_ms: u64,
-    /// Absent where the client never learned of an end.
+    /// Absent if the client never saw the operation complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<f64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<OperationGroup>,
-    /// What was tried.
+    /// A description of the operation.
     pub what: String,
     pub outcome: Outcome,
-    /// What was answered, or what went wrong.
+    /// The reply or the error message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub said: Option<String>,
+    #[serde(alias = "said")]
+    pub reply: Option<String>,
 }
 
 /// The last success before `at_us` (wall clock), `each_side` operations before and after, and the first success after,
@@ -58,11 +59,11 @@ fn seen(attempt: &Attempt) -> OperationSeen {
         group: attempt.group.clone(),
         what: what(&attempt.op),
         outcome: attempt.outcome,
-        said: attempt.error.clone().or_else(|| attempt.reply.as_ref().map(said)),
+        reply: attempt.error.clone().or_else(|| attempt.reply.as_ref().map(describe_reply)),
     }
 }
 
-/// Names are long and begin alike; their ends tell them apart.
+/// Truncates a name to its suffix: names are long and share a prefix.
 fn ending(name: &str) -> String {
     const KEPT: usize = 24;
     let skipped = name.chars().count().saturating_sub(KEPT);
@@ -83,7 +84,7 @@ fn what(operation: &Operation) -> String {
         Operation::NatsPublish { subject, msg_id, .. } => format!("publish {} to {}", ending(msg_id), ending(subject)),
         Operation::NatsFetch { consumer, .. } => format!("fetch for {}", ending(consumer)),
         Operation::NatsAck { sequence, delivery, .. } => format!("acknowledge {sequence}, delivery {delivery}"),
-        Operation::NatsFloor { consumer, .. } => format!("ask where {} stands", ending(consumer)),
+        Operation::NatsFloor { consumer, .. } => format!("get the ack floor of {}", ending(consumer)),
         Operation::JobSubmit { name } => format!("submit job {}", ending(name)),
         Operation::HttpProbe { target } => format!("GET {target}"),
         Operation::GrpcHealth { target } => format!("gRPC health check of {target}"),
@@ -94,7 +95,7 @@ fn what(operation: &Operation) -> String {
     }
 }
 
-fn said(reply: &Reply) -> String {
+fn describe_reply(reply: &Reply) -> String {
     match reply {
         Reply::RedisWrite { replicas: None } => "OK".to_owned(),
         Reply::RedisWrite { replicas: Some(n) } => format!("OK, on {n} replicas"),
@@ -116,7 +117,7 @@ fn said(reply: &Reply) -> String {
         Reply::GrpcHealth { code } => format!("gRPC status {code}"),
         Reply::WebSocket => "pong".to_owned(),
         Reply::EventStream => "open".to_owned(),
-        Reply::Reopened => "broke off, and open again".to_owned(),
+        Reply::Reopened => "disconnected and reopened".to_owned(),
         Reply::WriteAndRead => "as it was written".to_owned(),
         Reply::Connect => "connected".to_owned(),
     }
@@ -160,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ends_of_a_history_are_no_trouble() {
+    fn handles_both_ends_of_a_history() {
         for (at_us, expected) in [(0, vec!["0", "1"]), (u64::MAX, vec!["1", "2"])] {
             assert_eq!(names(&around(&history(&[Outcome::Ok; 3]), at_us, 1, |_| true))[..1], expected[..1]);
         }
@@ -168,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn long_names_keep_the_end_that_tells_them_apart() {
+    fn long_names_keep_their_suffix() {
         assert_eq!(ending(&format!("{}-7", "x".repeat(40))), format!("…{}-7", "x".repeat(22)));
         assert_eq!(ending("short"), "short");
     }

@@ -1,9 +1,9 @@
-//! What happened when: the facts that a report lays over each other on one axis of time.
+//! Timeline data that reports overlay on one time axis.
 //!
 //! - [`mod@series`]: throughput, errors and latency of clients, second by second
-//! - [`mod@around`]: the operations around a moment, as a person reads them
+//! - [`mod@around`]: the operations around a point in time, formatted for reports
 //!
-//! The types here are parts of events; whoever reads old events finds none of them, and shows less.
+//! These types are parts of events. Older recordings lack them, so their reports show less.
 
 mod around;
 mod series;
@@ -14,15 +14,15 @@ pub use series::{Series, series};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Something that Gauntlet did to the system and that is no fault.
+/// An action of Gauntlet's on the system that is not a fault.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Action {
-    /// It asked for the eviction of a pod.
+    /// Gauntlet requested the eviction of a pod.
     Eviction { namespace: String, pod: String, granted: bool },
 }
 
-/// A pod as it showed itself at one moment.
+/// A pod's observed state at one point in time.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct PodSeen {
     pub namespace: String,
@@ -30,31 +30,31 @@ pub struct PodSeen {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     pub state: PodState,
-    /// Why it is in this state, where the pod says so: a reason of a container, `restart 2`.
+    /// The reason for the state, if the pod's status has one: a container reason, `restart 2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
 }
 
-/// What a pod amounts to, from the outside.
+/// A summary of a pod's status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PodState {
-    /// Not on a node yet.
+    /// Not scheduled yet.
     Pending,
-    /// On a node; its containers do not all run yet.
+    /// Scheduled, but not all containers are running yet.
     Starting,
-    /// Everything runs, and not everything is ready.
+    /// All containers are running, but not all are ready.
     NotReady,
     Ready,
     /// A container waits after a failure, or failed to start.
     Failing,
-    /// Told to end, and still there.
+    /// Being deleted.
     Terminating,
-    /// Ended well.
+    /// Completed successfully.
     Succeeded,
-    /// Ended badly.
+    /// Terminated with a failure.
     Failed,
-    /// No such pod any more.
+    /// The pod no longer exists.
     Gone,
 }
 
@@ -74,11 +74,11 @@ impl PodState {
     }
 }
 
-/// An event object of Kubernetes.
+/// A Kubernetes Event.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct KubernetesEvent {
     pub namespace: String,
-    /// What it is about, as `Kind/name`.
+    /// The involved object, as `Kind/name`.
     pub about: String,
     pub reason: String,
     pub message: String,
@@ -94,8 +94,8 @@ pub struct DiagnosticsFile {
     /// Relative to the run's folder.
     pub path: String,
     pub bytes: u64,
-    /// What a report shows of it without the folder: the end of a log, the beginning of anything else.
+    /// The excerpt embedded in reports: the end of a log, the beginning of any other file.
     pub excerpt: String,
-    /// Whether the excerpt is less than the whole.
+    /// Whether the excerpt is truncated.
     pub cut: bool,
 }

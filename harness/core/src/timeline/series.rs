@@ -1,4 +1,4 @@
-//! From a history to figures per second.
+//! Per-second throughput, errors and latency from a history.
 
 use crate::checkers::latency;
 use crate::history::{Attempt, History, OperationGroup, Outcome};
@@ -6,15 +6,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How the operations of one client, or of one group of them, fared second by second. All lists are of equal length;
-/// entry `n` covers the time from `from_ms + n * step_ms` on.
+/// Per-second statistics of one client's operations, or of one group of them. All lists are of equal length; entry `n`
+/// starts at `from_ms + n * step_ms`.
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct Series {
     /// The store or pipeline that the client uses.
     pub client: String,
     /// The part of the scenario that the client worked in, such as `control` or `fault`.
     pub part: String,
-    /// What fails together, such as a shard; absent for all operations of the client.
+    /// The failure domain, such as a shard; absent for the series of all the client's operations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<OperationGroup>,
     pub from_ms: u64,
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_history_of_nothing_has_no_series() {
+    fn empty_history_has_no_series() {
         assert!(series(&History::default(), "redis", "fault").is_empty());
     }
 

@@ -1,4 +1,4 @@
-//! Numbers of the contract that cannot all be true.
+//! Finds invalid and contradictory values in a contract.
 
 use super::Findings;
 use crate::conformance::quantity;
@@ -32,12 +32,16 @@ pub(super) fn check(findings: &mut Findings<'_>) {
     nodes(findings);
 }
 
-/// Amounts that nothing could be compared with.
+/// Node sizes must be valid quantities.
 fn nodes(findings: &mut Findings<'_>) {
     let Some(nodes) = &findings.contract.nodes else { return };
     for amount in [&nodes.cpu, &nodes.memory, &nodes.storage] {
         if quantity::parse(&amount.value).is_none() {
-            findings.add_hinted(amount, format!("`{}` is no amount", amount.value), "write it as 4, 8Gi or 100G");
+            findings.add_hinted(
+                amount,
+                format!("`{}` is not a valid quantity", amount.value),
+                "write it as 4, 8Gi or 100G",
+            );
         }
     }
 }
@@ -48,18 +52,18 @@ fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a Workload, 
     overlays.filter_map(|d| d.workload(&name.value).map(|w| (d.overlay_name, w, d.replicas(w)))).collect()
 }
 
-/// Reports make a link of it, and a link can be more than a place.
+/// Reports link to the document, so only HTTP(S) URLs and plain fragments are allowed.
 fn document(findings: &mut Findings<'_>) {
     let url = findings.contract.document_url.as_ref();
     if let Some(url) = url.filter(|url| !["https://", "http://"].iter().any(|scheme| url.value.starts_with(scheme))) {
-        let message = format!("`{}` is no address of a document", url.value);
-        findings.add_hinted(url, message, "it begins with https:// or http://");
+        let message = format!("`{}` is not a valid document URL", url.value);
+        findings.add_hinted(url, message, "it must begin with https:// or http://");
     }
     for at in findings.contract.promises.iter().filter_map(|promise| promise.at.as_ref()) {
         if url.is_none() {
-            findings.add_hinted(at, "there is no address that this is a part of", "give the document a documentUrl");
+            findings.add_hinted(at, "`at` requires a document URL", "add `documentUrl` to the contract");
         } else if at.value.is_empty() || at.value.contains(|c: char| !c.is_ascii_graphic() || "<>\"".contains(c)) {
-            let message = format!("`{}` is no part of an address", at.value);
+            let message = format!("`{}` is not a valid URL fragment", at.value);
             findings.add_hinted(at, message, "copy what follows the # of a link to the passage");
         }
     }
@@ -71,7 +75,7 @@ fn volumes(findings: &mut Findings<'_>) {
         if !entry.shared && !entry.retained && entry.closed.is_none() {
             findings.add_hinted(
                 &entry.namespace,
-                "nothing is promised of these volumes",
+                "this entry promises nothing about its volumes",
                 "add `shared: true`, `retained: true` or `closed`",
             );
         }
@@ -81,14 +85,14 @@ fn volumes(findings: &mut Findings<'_>) {
     }
 }
 
-/// A failure is accepted for a reason, and not for ever by a slip of the finger.
+/// An accepted failure needs a reason and a valid date, so that a typo does not accept it forever.
 fn accepted(findings: &mut Findings<'_>) {
     for entry in &findings.contract.accepted {
         if entry.reason.value.trim().is_empty() {
             findings.add(&entry.reason, "an accepted failure needs a reason");
         }
         if let Some(until) = entry.until.as_ref().filter(|until| !is_day(&until.value)) {
-            let message = format!("`{}` is no day", until.value);
+            let message = format!("`{}` is not a valid date", until.value);
             findings.add_hinted(until, message, "write it as 2027-03-31");
         }
     }
@@ -103,7 +107,7 @@ fn budgets_against_replicas(findings: &mut Findings<'_>) {
                 findings.add_hinted(
                     &budget.name,
                     format!(
-                        "budget `{}` wants {min} pods of `{}` available, but overlay `{overlay}` has {replicas}",
+                        "budget `{}` requires {min} pods of `{}` available, but overlay `{overlay}` has {replicas}",
                         budget.name.value, budget.workload.value
                     ),
                     "no pod of it could ever be evicted; correct minAvailable or replicas",
@@ -174,7 +178,7 @@ fn stores(findings: &mut Findings<'_>) {
             findings.add(&store.name, format!("store `{}` has no endpoints", store.name.value));
         }
         if store.kind == StoreKind::Etcd && (store.client_tls.is_some() || store.password.is_some()) {
-            let message = "clients of an etcd connect without TLS and without a user: no `clientTls` and no `password`";
+            let message = "etcd clients use neither TLS nor authentication: remove `clientTls` and `password`";
             findings.add(&store.name, message);
         }
     }
@@ -195,7 +199,7 @@ fn store_contradiction(kind: &StoreKind, members: u32) -> Option<String> {
         }
         StoreKind::NatsJetstream { servers, stream_replicas, .. } => {
             if stream_replicas > servers {
-                return Some(format!("streams with {stream_replicas} copies do not fit on {servers} servers"));
+                return Some(format!("streams with {stream_replicas} replicas do not fit on {servers} servers"));
             }
             (*servers != members).then(|| format!("{servers} servers are promised, but the workload has {members}"))
         }
@@ -253,10 +257,8 @@ fn pipelines(findings: &mut Findings<'_>) {
             findings.add(&pipeline.name, "statusUrl must contain {id}, where the id of the job goes");
         }
         if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
-            findings.add(
-                &pipeline.name,
-                "clients send either a token or a key: take out `token`, or `key` and `keyHeader`",
-            );
+            findings
+                .add(&pipeline.name, "clients send either a token or a key: remove `token`, or `key` and `keyHeader`");
         }
         if !pipeline.final_states.contains(&pipeline.done_state) {
             let message = format!("doneState `{}` is not among finalStates", pipeline.done_state);
@@ -282,7 +284,7 @@ fn losses(findings: &mut Findings<'_>) {
     }
 }
 
-/// Which store can lose a primary, and what its budget is made of.
+/// A failover budget must not be zero.
 fn failovers(findings: &mut Findings<'_>) {
     let contract = findings.contract;
     for objective in &contract.objectives.failover {
@@ -293,7 +295,7 @@ fn failovers(findings: &mut Findings<'_>) {
                 findings.add(&objective.store, "the budget of a Redis Cluster needs `nodeTimeoutFactor` or `plus`");
             }
             if budget.at_most.0.is_zero() {
-                findings.add(&objective.store, "nobody takes over in no time: `atMost` is 0");
+                findings.add(&objective.store, "`atMost` must be greater than 0");
             }
         }
     }
@@ -308,8 +310,8 @@ fn endpoints(findings: &mut Findings<'_>) {
         if serving.service().is_none() {
             findings.add_hinted(
                 place,
-                "its URL does not say which Service answers",
-                "add `service:` with the name of the Service that the host leads to",
+                "cannot determine the Service from the endpoint's URL",
+                "add `service:` with the name of the Service behind that host",
             );
         }
         if let Some(rate) = serving.requests_per_second.filter(|rate| !(1..=REQUESTS_PER_SECOND_AT_MOST).contains(rate))
@@ -318,35 +320,31 @@ fn endpoints(findings: &mut Findings<'_>) {
             findings.add(place, message);
         }
         if let Some(status) = serving.expect.filter(|status| !(100..600).contains(status)) {
-            findings.add(place, format!("expect: {status} is no HTTP status"));
+            findings.add(place, format!("expect: {status} is not an HTTP status code"));
         }
         if [serving.p99, serving.unplanned.p99].into_iter().flatten().any(|it| it.0.is_zero() || it >= CLIENTS_WAIT) {
-            // Nothing could ever break it.
-            findings.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, after which clients give up"));
+            // Such a limit could never be exceeded.
+            findings.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
         let Some(url) = &serving.url else { continue };
         let scheme = url.value.split_once("://").filter(|(_, rest)| !rest.is_empty()).map(|(scheme, _)| scheme);
         match scheme.filter(|scheme| SCHEMES.contains(scheme)) {
-            None => findings.add(url, format!("a URL of clients begins with one of {}", SCHEMES.join("://, ") + "://")),
+            None => findings.add(url, format!("the URL must begin with one of {}", SCHEMES.join("://, ") + "://")),
             _ if !is_address(&url.value) => {
-                findings.add_hinted(
-                    url,
-                    "this is no URL that clients can ask",
-                    "write it as http://shop.web.svc:8080/cart",
-                );
+                findings.add_hinted(url, "invalid endpoint URL", "write it as http://shop.web.svc:8080/cart");
             }
             Some(scheme) if WITH_PORT.contains(&scheme) && serving.expect.is_some() => {
-                findings.add(url, "`expect` is an HTTP status, and this URL is not answered with one");
+                findings.add(url, "`expect` is an HTTP status code and does not apply to this URL scheme");
             }
             Some(scheme) if WITH_PORT.contains(&scheme) && serving.token.is_some() => {
-                findings.add(url, "`token` is for requests over HTTP, and this URL is asked otherwise");
+                findings.add(url, "`token` is for HTTP requests and does not apply to this URL scheme");
             }
             Some(_) => {}
         }
     }
 }
 
-/// Without a path nothing would be looked at.
+/// A token check without paths would check nothing.
 fn tokens(findings: &mut Findings<'_>) {
     for check in &findings.contract.tokens {
         if check.paths.is_empty() {
@@ -358,7 +356,7 @@ fn tokens(findings: &mut Findings<'_>) {
     }
 }
 
-/// Whether it has a host and, where there has to be one, a port.
+/// Whether a URL has a host, and a port if its scheme requires one.
 fn is_address(url: &str) -> bool {
     let Some((scheme, rest)) = url.split_once("://") else { return false };
     let authority = rest.split('/').next().unwrap_or_default();
@@ -373,15 +371,15 @@ fn consensus(findings: &mut Findings<'_>) {
         let stores = contract.stores.iter().filter(|store| store.name.value == objective.store.value);
         let votes = |store: &&Store| matches!(store.kind, StoreKind::NatsJetstream { .. } | StoreKind::Etcd);
         for store in stores.filter(|store| !votes(store)) {
-            findings.add(&objective.store, format!("the members of store `{}` do not vote", store.name.value));
+            findings.add(&objective.store, format!("store `{}` does not use consensus", store.name.value));
         }
         if objective.resume.elections == 0 || objective.restore.elections == 0 {
-            findings.add(&objective.store, "without an election nobody can be served again; `elections` is 1 or more");
+            findings.add(&objective.store, "`elections` must be at least 1");
         }
     }
 }
 
-/// A row with a port that nobody listens on, and a peer whose name says somebody else.
+/// Finds rules with a port that no destination has, and peers whose name is already taken.
 fn network(findings: &mut Findings<'_>) {
     let contract = findings.contract;
     let Some(network) = &contract.network else { return };
@@ -390,7 +388,7 @@ fn network(findings: &mut Findings<'_>) {
         let name = peer.name.value.as_str();
         let twice = network.peers[..n].iter().any(|other| other.name.value == name);
         if twice || BUILTIN_PEERS.contains(&name) || !named(name).is_empty() {
-            findings.add(&peer.name, format!("`{name}` is the name of another party already"));
+            findings.add(&peer.name, format!("`{name}` is already the name of a workload or peer"));
         }
     }
     for rule in network.rules() {
@@ -410,19 +408,19 @@ fn backups(findings: &mut Findings<'_>) {
     let contract = findings.contract;
     for backup in &contract.backups {
         if !backup.files.contains("{time}") {
-            let message = "files must contain {time}, by which backups are told apart";
+            let message = "files must contain {time}, which distinguishes backups";
             findings.add(&backup.name, message);
         }
         let of_postgres =
             |store: &Store| store.name.value == backup.store.value && matches!(store.kind, StoreKind::Postgres { .. });
         if backup.is_to_moment() && !contract.stores.iter().any(of_postgres) {
-            findings.add(&backup.name, "only a PostgreSQL can be recovered to a moment ({until})");
+            findings.add(&backup.name, "only PostgreSQL supports point-in-time recovery ({until})");
         }
         for name in missing(contract, &backup.restore) {
             findings.add(&backup.name, format!("its restore needs the workload `{name}`, which does not exist"));
         }
         if backup.restore.iter().any(|step| matches!(step, RestoreStep::ApplyOverlay { .. })) {
-            findings.add(&backup.name, "a restore applies no overlay: `apply-overlay` is a step of `migrations`");
+            findings.add(&backup.name, "`apply-overlay` is only allowed in `migrations`, not in a restore");
         }
     }
 }
@@ -436,12 +434,12 @@ fn missing<'a>(contract: &Contract, steps: &'a [RestoreStep]) -> Vec<&'a str> {
     awaited.filter(|name| !contract.workloads.iter().any(|workload| workload.name.value == *name)).collect()
 }
 
-/// A way that leads nowhere.
+/// A migration must lead to another overlay and apply it.
 fn migrations(findings: &mut Findings<'_>) {
     let contract = findings.contract;
     for migration in &contract.migrations {
         if migration.from.value == migration.to.value {
-            findings.add(&migration.to, "a migration leads to another overlay than it begins with");
+            findings.add(&migration.to, "a migration's `from` and `to` must be different overlays");
         }
         for name in missing(contract, &migration.steps) {
             findings.add(&migration.to, format!("its steps need the workload `{name}`, which does not exist"));
@@ -460,7 +458,7 @@ mod tests {
     use super::is_address;
 
     #[test]
-    fn clients_need_a_host_and_where_nothing_is_usual_a_port() {
+    fn url_needs_a_host_and_some_schemes_need_a_port() {
         for (url, expected) in [
             ("http://shop.web.svc/cart", true),
             ("tcp://shop.web.svc:80", true),

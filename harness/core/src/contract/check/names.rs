@@ -1,4 +1,4 @@
-//! Names that a cluster would refuse: empty ones, and those of objects and pods that are not spelled as it wants them.
+//! Finds names that Kubernetes would reject: empty names, and invalid DNS labels or subdomains.
 
 use super::Findings;
 use crate::dns;
@@ -6,7 +6,7 @@ use crate::yaml::Located;
 
 pub(super) fn check(findings: &mut Findings<'_>) {
     not_empty(findings);
-    spelled_as_kubernetes_does(findings);
+    valid_dns_names(findings);
 }
 
 fn not_empty(findings: &mut Findings<'_>) {
@@ -39,13 +39,13 @@ fn not_empty(findings: &mut Findings<'_>) {
     }
 }
 
-/// Pods of ours are called after peers and workloads, so one bad name would have a whole scenario refused.
-fn spelled_as_kubernetes_does(findings: &mut Findings<'_>) {
+/// Gauntlet's pods are named after peers and workloads, so one invalid name would break a whole scenario.
+fn valid_dns_names(findings: &mut Findings<'_>) {
     let c = findings.contract;
     let labels = (c.prerequisites.namespaces.iter().map(|name| ("namespace", name)))
         .chain(c.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)));
     for (what, name) in labels.filter(|(_, name)| !dns::is_label(&name.value)) {
-        refuse(findings, what, name, "lower-case letters, digits and inner dashes, 63 at the most");
+        refuse(findings, what, name, "lower-case letters, digits and inner dashes, at most 63 characters");
     }
     for name in c.workloads.iter().map(|workload| &workload.name).filter(|name| !dns::is_subdomain(&name.value)) {
         refuse(findings, "workload", name, "lower-case letters, digits, inner dashes and dots");
@@ -54,7 +54,7 @@ fn spelled_as_kubernetes_does(findings: &mut Findings<'_>) {
 
 fn refuse(findings: &mut Findings<'_>, what: &str, name: &Located<String>, spelling: &str) {
     if !name.value.is_empty() {
-        let message = format!("Kubernetes takes no {what} that is called {:?}", name.value);
-        findings.add_hinted(name, message, format!("such a name has {spelling}"));
+        let message = format!("{:?} is not a valid {what} name in Kubernetes", name.value);
+        findings.add_hinted(name, message, format!("use {spelling}"));
     }
 }

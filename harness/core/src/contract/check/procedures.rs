@@ -1,4 +1,4 @@
-//! Commands that cannot be run as printed by the harness, and effects that they cannot have.
+//! Finds procedures whose commands Gauntlet cannot run as printed, or whose expected effect is impossible.
 
 use super::Findings;
 use crate::contract::procedure::{Effect, Procedure, RunValue};
@@ -13,11 +13,11 @@ pub(super) fn check(findings: &mut Findings<'_>) {
 
 fn commands(findings: &mut Findings<'_>, procedure: &Procedure) {
     if procedure.commands.is_empty() {
-        findings.add(&procedure.says, "it has no commands");
+        findings.add(&procedure.says, "the procedure has no commands");
     }
     for command in &procedure.commands {
         if let Err(why) = procedure.arguments(command, |_| "x".to_owned()) {
-            let hint = "leave it out, or name a part that stands for something of the run under `values`";
+            let hint = "remove it, or declare its placeholders under `values`";
             findings.add_hinted(command, format!("this command cannot be run: {why}"), hint);
         }
     }
@@ -43,7 +43,7 @@ fn effect(findings: &mut Findings<'_>, procedure: &Procedure) {
         {
             findings.add(
                 name,
-                format!("{} is a {}, and this is expected of a {}", name.value, found.as_str(), wanted.as_str()),
+                format!("{} is a {}, but this effect requires a {}", name.value, found.as_str(), wanted.as_str()),
             );
         }
     }
@@ -52,8 +52,8 @@ fn effect(findings: &mut Findings<'_>, procedure: &Procedure) {
             findings.add(&procedure.says, "`expect` names no Deployment");
         }
         Effect::Drained if !procedure.needs(RunValue::Node) => {
-            let hint = "name the part of the command that is the node: `values: {<node>: node}`";
-            findings.add_hinted(&procedure.says, "nothing says which node is drained", hint);
+            let hint = "declare the placeholder for the node: `values: {<node>: node}`";
+            findings.add_hinted(&procedure.says, "the procedure does not specify which node is drained", hint);
         }
         _ => {}
     }
@@ -77,7 +77,7 @@ procedures:
 ";
 
     #[test]
-    fn mistakes_in_procedures_are_told_with_their_place() {
+    fn invalid_procedures_are_reported() {
         for (entry, expected) in [
             ("{says: s, commands: [kubectl get pods], expect: {rolled-out: [web]}, promise: p}", None),
             ("{says: s, commands: [kubectl drain <n>], values: {<n>: node}, expect: drained, promise: p}", None),

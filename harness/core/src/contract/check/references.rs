@@ -1,4 +1,4 @@
-//! Names that must exist elsewhere in the contract, and names that must not exist twice.
+//! Finds dangling references and duplicate names.
 
 use super::Findings;
 use crate::contract::model::Ref;
@@ -25,7 +25,7 @@ fn names<'a>(items: impl IntoIterator<Item = &'a Located<String>>) -> Vec<&'a st
 /// A name and the overlays it exists in.
 type Name = (Located<String>, Vec<Ref>);
 
-/// A name is taken once per table, except that different overlays may each have their own of that name.
+/// Names must be unique per table and overlay.
 fn unique(findings: &mut Findings<'_>) {
     let contract = findings.contract;
     let everywhere = |name: &Located<String>| (name.clone(), vec![]);
@@ -47,11 +47,11 @@ fn unique(findings: &mut Findings<'_>) {
                 true => contract.overlays.keys().cloned().collect(),
                 false => only.iter().map(|o| o.value.clone()).collect(),
             };
-            let mut again = false;
+            let mut is_duplicate = false;
             for overlay in overlays {
-                again |= !taken.insert((name.value.clone(), overlay));
+                is_duplicate |= !taken.insert((name.value.clone(), overlay));
             }
-            if again {
+            if is_duplicate {
                 findings.add(name, format!("a second {what} is called `{}`", name.value));
             }
         }
@@ -165,7 +165,7 @@ fn promises(findings: &mut Findings<'_>) {
     }
 }
 
-/// Programs that keep promises: those of images, and those that bring the definitions of custom resources.
+/// `enforcedBy` must name an image, or the source of a CRD file.
 fn programs(findings: &mut Findings<'_>) {
     let c = findings.contract;
     let images = c.images.iter().map(|image| image.name.as_str());

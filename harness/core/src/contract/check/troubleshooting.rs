@@ -1,4 +1,4 @@
-//! Symptoms whose cause changes nothing or cannot be taken back, and those that cannot show where they are looked for.
+//! Finds symptoms whose cause is empty or cannot be reverted, or that cannot appear on the object that is inspected.
 
 use super::Findings;
 use crate::contract::model::Ref;
@@ -17,8 +17,8 @@ pub(super) fn check(findings: &mut Findings<'_>) {
             }
             (None, Sign::NodeNotReady) => {}
             (None, _) => {
-                let message = "it has no cause";
-                findings.add_hinted(&entry.symptom, message, "only `node-not-ready` has none: a node is stopped");
+                let message = "the symptom has no cause";
+                findings.add_hinted(&entry.symptom, message, "only `node-not-ready` needs none: it stops a node");
             }
         }
         named(findings, &entry.seen);
@@ -29,7 +29,7 @@ fn workload<'a>(findings: &Findings<'a>, name: &Ref) -> Option<&'a Workload> {
     findings.contract.workloads.iter().find(|workload| workload.name.value == name.value)
 }
 
-/// Objects of other kinds may come with the manifests, where they are looked for when the scenario runs.
+/// The cause's object must be in the contract. Other kinds are looked up in the manifests when the scenario runs.
 fn object(findings: &mut Findings<'_>, cause: &Cause) {
     let contract = findings.contract;
     if cause.kind.runs_pods() {
@@ -52,7 +52,7 @@ fn restarted(findings: &mut Findings<'_>, cause: &Cause) {
     let hint = "name a Deployment, a DaemonSet or a Job";
     let started = workload(findings, restarts);
     if started.is_some_and(|workload| workload.namespace.value != cause.namespace.value) {
-        findings.add(restarts, format!("{} is in another namespace than the mistake", restarts.value));
+        findings.add(restarts, format!("{} is in another namespace than the cause", restarts.value));
     }
     match started.map(|workload| workload.kind) {
         Some(WorkloadKind::StatefulSet) => findings.add_hinted(restarts, KEEPS_ITS_POD, hint),
@@ -61,7 +61,7 @@ fn restarted(findings: &mut Findings<'_>, cause: &Cause) {
     }
 }
 
-/// What a StatefulSet does with its pods.
+/// Why a StatefulSet cannot be restarted or patched by a cause.
 const KEEPS_ITS_POD: &str = "a StatefulSet keeps a pod that never became ready, also once the mistake is corrected";
 
 fn patch(findings: &mut Findings<'_>, cause: &Cause) {
@@ -70,7 +70,7 @@ fn patch(findings: &mut Findings<'_>, cause: &Cause) {
     if is_empty(&patch) || patch.as_object().into_iter().flatten().any(|(_, part)| is_empty(part)) {
         findings.add(&cause.name, "`spec`, `metadata` and `data` name no field that is wrong");
     } else if has_directive(&patch) {
-        findings.add(&cause.name, "the mistake has a directive, such as `$patch`, which cannot be taken back");
+        findings.add(&cause.name, "the patch has a directive, such as `$patch`, which cannot be reverted");
     }
     let only_scales =
         || cause.metadata.is_null() && cause.spec.as_object().is_some_and(|it| it.keys().eq(["replicas"]));
@@ -82,7 +82,7 @@ fn patch(findings: &mut Findings<'_>, cause: &Cause) {
         );
     }
     if cause.kind == CauseKind::Job && !(cause.metadata.is_null() && cause.data.is_null()) {
-        findings.add(&cause.name, "a Job runs anew with another `spec` and nothing else");
+        findings.add(&cause.name, "only the `spec` of a Job can be changed");
     }
 }
 
@@ -109,7 +109,7 @@ fn sign(findings: &mut Findings<'_>, entry: &Symptom, cause: &Cause) {
     }
 }
 
-/// What a sign is about has to be in the contract.
+/// The objects that a sign refers to must be in the contract.
 fn named(findings: &mut Findings<'_>, seen: &Sign) {
     let contract = findings.contract;
     match seen {
@@ -117,7 +117,7 @@ fn named(findings: &mut Findings<'_>, seen: &Sign) {
             let names: Vec<&str> = contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
             findings.known("workload", &line.workload, &names);
             if line.has.is_empty() {
-                findings.add(&line.workload, "every line has an empty text");
+                findings.add(&line.workload, "`has` must not be empty");
             }
         }
         Sign::RouteSilent(ingress) => {
@@ -129,7 +129,7 @@ fn named(findings: &mut Findings<'_>, seen: &Sign) {
             findings.known("pipeline", pipeline, &pipelines);
             let mut with_key = contract.pipelines.iter().filter(|it| it.key.is_some());
             if with_key.any(|it| it.name.value == pipeline.value) {
-                findings.add(pipeline, "jobs are handed in without a key here, and this pipeline wants one");
+                findings.add(pipeline, "this pipeline requires a key, but `jobs-wait` submits jobs without one");
             }
         }
         _ => {}
@@ -162,8 +162,8 @@ workloads:
 troubleshooting:
 ";
 
-    /// What is said of a contract with this entry; nothing where it is accepted.
-    fn said(entry: &str) -> String {
+    /// The validation errors of a contract with this entry; empty if it is valid.
+    fn errors(entry: &str) -> String {
         let text = format!("{SHOP}  - {{symptom: s, promise: p, {entry}}}\n");
         Contract::parse("system.yaml", &text).map_or_else(|problems| problems.to_string(), |_| String::new())
     }
@@ -185,23 +185,23 @@ troubleshooting:
             (format!("{}, seen: not-scraped", cause("Service", "web", "metadata: {labels: {app: null}}")), ""),
             (format!("{}, seen: not-scaled", cause("Service", "web", "spec: {a: 1}")), "a Service does not show this"),
             ("seen: node-not-ready".to_owned(), ""),
-            ("seen: not-ready".to_owned(), "it has no cause"),
+            ("seen: not-ready".to_owned(), "the symptom has no cause"),
         ] {
-            let said = said(&entry);
-            assert!(said.contains(expected) && said.is_empty() == expected.is_empty(), "{entry}: {said}");
+            let errors = errors(&entry);
+            assert!(errors.contains(expected) && errors.is_empty() == expected.is_empty(), "{entry}: {errors}");
         }
     }
 
     #[test]
-    fn a_mistake_can_be_taken_back() {
+    fn cause_must_be_revertible() {
         for (cause, expected) in [
             ("{kind: Deployment, name: web, namespace: shop}", "name no field that is wrong"),
             ("{kind: Deployment, name: web, namespace: shop, spec: {$patch: delete}}", "has a directive"),
             ("{kind: StatefulSet, name: db, namespace: shop, spec: {template: {a: 1}}}", "keeps a pod"),
             ("{kind: Secret, name: key, namespace: shop, data: {KEY: null}, restarts: db}", "keeps a pod"),
         ] {
-            let said = said(&format!("cause: {cause}, seen: {{status: Pending}}"));
-            assert!(said.contains(expected), "{cause}: {said}");
+            let errors = errors(&format!("cause: {cause}, seen: {{status: Pending}}"));
+            assert!(errors.contains(expected), "{cause}: {errors}");
         }
     }
 }

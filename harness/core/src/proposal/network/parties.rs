@@ -1,4 +1,4 @@
-//! Who is meant by the peers of a policy's rules, and on which of their ports.
+//! Resolves the peers and ports of a policy's rules.
 
 use super::super::row::flow;
 use super::{Proposed, peers};
@@ -9,10 +9,10 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub const METADATA: &str = "metadata";
-/// Its addresses are no private ones, so a block that leaves out those has them.
+/// The metadata service's addresses are not private, so a block that excludes only private ranges includes them.
 const METADATA_ADDRESSES: &str = "169.254.";
 
-/// Who is meant by a peer of a rule.
+/// A workload or named peer that a rule's peer resolves to.
 pub enum Party<'m, 'a> {
     Workload(&'m Workload<'a>),
     Named(String),
@@ -26,7 +26,7 @@ impl Party<'_, '_> {
         }
     }
 
-    /// The ports of its own that a rule's port is, and whether that is all that the rule says of it.
+    /// The party's ports that match a rule's port, and whether they represent it completely.
     pub fn ports(&self, manifests: &Manifests<'_>, port: &Value) -> (BTreeSet<u16>, bool) {
         let first = port["port"].as_u64().and_then(|number| u16::try_from(number).ok());
         let last = port["endPort"].as_u64().and_then(|number| u16::try_from(number).ok());
@@ -47,7 +47,7 @@ impl Party<'_, '_> {
 }
 
 impl Proposed {
-    /// Who is meant by the peers of a rule, and those of them that are not understood. None listed means everybody.
+    /// Resolves a rule's peers, and also returns those that are not understood. An empty list means all peers.
     pub(super) fn parties<'m, 'a>(
         &mut self,
         manifests: &'m Manifests<'a>,
@@ -93,7 +93,7 @@ impl Proposed {
         if found.is_empty() && has_more {
             return None;
         }
-        // Every pod of a namespace is more than the workloads that are known there.
+        // A whole namespace may have more pods than its known workloads.
         let others = (found.is_empty() || (labels.is_null() && !has_more))
             .then(|| Party::Named(self.peers.name(policy, space, labels)));
         Some(found.into_iter().chain(others).collect())
@@ -104,13 +104,13 @@ pub fn named<'m, 'a>(name: &str) -> Party<'m, 'a> {
     Party::Named(name.to_owned())
 }
 
-/// Whether a rule is about nothing but names.
+/// Whether a rule covers only DNS.
 pub fn is_dns(rule: &Value) -> bool {
     let mut ports = list(rule, "ports").peekable();
     ports.peek().is_some() && ports.all(|port| port["port"] == 53)
 }
 
-/// Hosts outside by a block of addresses, where it is all of them or all but private ones.
+/// The external hosts of an IP block, if it covers all addresses or all except private ones.
 fn addresses<'m, 'a>(block: &str, except: &Value) -> Option<Vec<Party<'m, 'a>>> {
     if block != "0.0.0.0/0" && block != "::/0" {
         return None;
@@ -123,7 +123,7 @@ fn addresses<'m, 'a>(block: &str, except: &Value) -> Option<Vec<Party<'m, 'a>>> 
     Some(parties.into_iter().map(named).collect())
 }
 
-/// The namespace that labels mean: by the label that every namespace has, or by the one that people give.
+/// The namespace that a selector names, by `kubernetes.io/metadata.name` or the conventional `name` label.
 fn namespace_meant(selector: &Value) -> Option<&str> {
     let labels = &selector["matchLabels"];
     let name = ["kubernetes.io/metadata.name", "name"].iter().find_map(|key| labels[*key].as_str());

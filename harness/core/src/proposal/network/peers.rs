@@ -1,4 +1,4 @@
-//! Pods of somebody else, under names that a contract can list and pods of ours can have.
+//! Pods outside the deployment, under names that are valid in a contract and for Gauntlet's pods.
 
 use super::super::row::Row;
 use crate::contract::network::BUILTIN_PEERS;
@@ -7,7 +7,7 @@ use crate::manifests::Manifest;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// Peers that policies mean, each with a name of its own.
+/// The peers that policies refer to, each with a unique name.
 #[derive(Default)]
 pub struct Peers {
     taken: BTreeSet<String>,
@@ -17,16 +17,16 @@ pub struct Peers {
 struct Peer {
     name: String,
     namespace: String,
-    /// Nothing where every pod of the namespace is meant.
+    /// Null for all pods of the namespace.
     labels: Value,
     from: String,
 }
 
-/// Longer names are cut, so that a number still fits behind them.
+/// Longer names are truncated to leave room for a numeric suffix.
 const LONGEST: usize = 58;
 
 impl Peers {
-    /// None yet, beside workloads of these names.
+    /// An empty set whose names will not collide with these workloads.
     pub fn beside<'n>(workloads: impl Iterator<Item = &'n str>) -> Self {
         Self { taken: workloads.chain(BUILTIN_PEERS).map(str::to_owned).collect(), known: vec![] }
     }
@@ -46,7 +46,7 @@ impl Peers {
         name
     }
 
-    /// A name as it is wanted, spelled as Kubernetes takes it, with a number where somebody has it already.
+    /// The wanted name as a DNS label, with a numeric suffix if it is taken.
     fn free(&self, wanted: &str) -> String {
         let wanted = dns::label_of(wanted).unwrap_or_else(|| "peer".to_owned());
         let short = wanted.get(..LONGEST).unwrap_or(&wanted).trim_end_matches('-');
@@ -72,7 +72,7 @@ impl Peers {
     }
 }
 
-/// Labels that pods are told by; nothing where every pod is meant.
+/// A selector's `matchLabels`; null if it has none.
 pub fn labels(selector: &Value) -> Value {
     selector["matchLabels"].as_object().filter(|labels| !labels.is_empty()).map_or(Value::Null, |labels| json!(labels))
 }
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_peer_has_a_name_of_its_own_that_a_pod_can_have() {
+    fn peer_names_are_unique_dns_labels() {
         let policy = Manifest { object: json!({"kind": "NetworkPolicy"}), file: "f".to_owned() };
         let mut peers = Peers::beside(["ext-web"].into_iter());
         let long = "x".repeat(70);

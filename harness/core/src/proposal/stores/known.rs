@@ -1,11 +1,11 @@
-//! Which store a workload is: by the images of its containers, what these are told, and their variables.
+//! Detects which store a workload is from its containers' images, settings and variables.
 
 use super::settings::Settings;
 use crate::manifests::workload::{Workload, container_ports};
 use crate::manifests::{Manifests, image_name, list};
 use serde_json::Value;
 
-/// What a workload is.
+/// The kind of store that a workload is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Known {
     RedisCluster {
@@ -13,23 +13,23 @@ pub enum Known {
     },
     /// One server, or a primary with replicas.
     Redis,
-    /// Those that agree on which Redis is the primary, also where it stands beside them.
+    /// Redis Sentinels, which elect the primary; also when Redis runs in the same pod.
     Sentinels,
     JetStream,
     /// A database of which one server has all data.
     Primary,
     /// Members that vote, of whatever kind.
     Voting,
-    /// Members that each have a part of several copies.
+    /// Members that each hold a share of replicated data.
     Copies,
-    /// Members of a kind that votes, but how many of these do cannot be told; why.
+    /// A store with voting members whose number cannot be determined, with the reason.
     Unclear(String),
 }
 
 /// A store that was recognised.
 pub struct Found<'a> {
     pub known: Known,
-    /// The container that does its work.
+    /// The container that runs the store.
     pub container: &'a Value,
 }
 
@@ -54,7 +54,7 @@ const SEARCH: [&str; 2] = ["elasticsearch", "opensearch"];
 const COPIES: [&str; 2] = ["cassandra", "scylla"];
 const POSTGRES: [&str; 6] = ["postgres", "postgresql", "postgresql-repmgr", "patroni", "spilo", "timescaledb"];
 
-/// Options by which members of a raft group are told of each other.
+/// Options that configure the peers of a Raft group.
 const RAFT_OPTIONS: [&str; 4] = ["initial.cluster", "bootstrap.expect", "raft.addr", "raft.path"];
 
 /// The program of a container, whatever the registry and the vendor.
@@ -70,7 +70,7 @@ pub fn known<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<F
     let settings = Settings::of(manifests, workload);
     let mut found: Vec<Found<'a>> = Vec::new();
     for (place, container) in workload.containers().enumerate() {
-        // An application's own cache beside it is no store of the system.
+        // An application's cache sidecar is not a store of the system.
         let is_asked = place == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
         if let Some(known) = is_asked.then(|| of_container(manifests, workload, container, &settings)).flatten() {
             found.push(Found { known, container });
@@ -86,12 +86,12 @@ pub fn known<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<F
     })
 }
 
-/// The container that does a workload's work: its store, or the first.
+/// A workload's main container: its store, or else the first.
 pub fn main<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Value> {
     known(manifests, workload).map(|found| found.container).or_else(|| workload.containers().next())
 }
 
-/// Whether a Service sends to a port of the container.
+/// Whether a Service targets a port of the container.
 fn is_reached<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &Value) -> bool {
     let sent: Vec<u16> = manifests.sent_ports(workload);
     container_ports(container).any(|(_, port)| sent.contains(&port))
@@ -136,7 +136,7 @@ pub fn is_postgres(container: &Value) -> bool {
     POSTGRES.contains(&program) || program.starts_with("spilo-")
 }
 
-/// The scheme by which clients ask a container, and the port on which it speaks that protocol.
+/// The URL scheme and port of a container's client protocol.
 pub fn protocol(container: &Value) -> Option<(&'static str, u16)> {
     match program(container) {
         "redis" | "valkey" if is_sentinel(container) => Some(("sentinel", 26379)),
@@ -148,19 +148,19 @@ pub fn protocol(container: &Value) -> Option<(&'static str, u16)> {
 
 fn is_sentinel(container: &Value) -> bool {
     let words = ["command", "args"].into_iter().flat_map(|key| list(container, key)).filter_map(Value::as_str);
-    let said = words.collect::<Vec<&str>>().join(" ");
-    ["redis-sentinel", "valkey-sentinel", "--sentinel"].iter().any(|word| said.contains(word))
+    let command_line = words.collect::<Vec<&str>>().join(" ");
+    ["redis-sentinel", "valkey-sentinel", "--sentinel"].iter().any(|word| command_line.contains(word))
 }
 
 /// Kafka's controllers vote, where it has any; its brokers do not.
 fn kafka(settings: &Settings, members: u64) -> Known {
-    let copies = "how many brokers must stay follows from the copies of their topics, which manifests do not say";
+    let copies = "the required number of brokers depends on the replication factor of their topics, which manifests do not specify";
     let are_controllers = settings.value("process.roles").map(|roles| roles.contains("controller"));
     let voters = settings.value("controller.quorum.voters").map(|voters| voters.matches('@').count() as u64);
     match (are_controllers, voters) {
         (Some(false), _) => Known::Unclear(copies.to_owned()),
         (_, Some(voters)) if voters != 0 && voters != members => Known::Unclear(format!(
-            "its settings name {voters} voters and it has {members} pods, so how many of these vote cannot be told"
+            "its settings name {voters} voters and it has {members} pods, so the number of voting pods is unknown"
         )),
         (Some(true), _) | (_, Some(_)) => Known::Voting,
         (None, None) if settings.has("controller.quorum.bootstrap.servers") => Known::Voting,
@@ -168,15 +168,13 @@ fn kafka(settings: &Settings, members: u64) -> Known {
     }
 }
 
-/// Nodes of a search engine vote unless they are told not to.
+/// Nodes of a search engine vote unless configured not to.
 fn search(settings: &Settings) -> Known {
     let votes = |roles: &str| roles.trim().is_empty() || roles.contains("master") || roles.contains("cluster.manager");
-    let are_told = settings.value("node.roles").is_some_and(|roles| !votes(roles))
+    let is_non_voting = settings.value("node.roles").is_some_and(|roles| !votes(roles))
         || settings.value("node.master").is_some_and(|value| value.contains("false"));
-    match are_told {
-        true => {
-            Known::Unclear("its nodes do not vote, and how many copies of the data there are is not said".to_owned())
-        }
+    match is_non_voting {
+        true => Known::Unclear("its nodes do not vote, and the number of data replicas is not specified".to_owned()),
         false => Known::Voting,
     }
 }

@@ -1,4 +1,4 @@
-//! Several PostgreSQL servers of which Patroni makes one the primary: where clients find that one, whichever pod it is.
+//! Patroni-managed PostgreSQL clusters: finds the address at which clients reach the current primary.
 
 use super::known::program;
 use super::settings::Settings;
@@ -6,12 +6,12 @@ use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list, target_port};
 use serde_json::Value;
 
-/// Labels by which Patroni, or what it calls, marks the pod of the primary.
+/// Labels with which Patroni, or its callbacks, mark the primary's pod.
 const ROLES: [&str; 3] = ["role", "spilo-role", "patroni.dev/role"];
 
-const OF_PRIMARY: [&str; 3] = ["master", "primary", "leader"];
+const PRIMARY_ROLES: [&str; 3] = ["master", "primary", "leader"];
 
-/// Variables that name the cluster. A Service of that name without a selector is led by Patroni itself.
+/// Variables that name the cluster. Patroni itself manages the endpoints of a selectorless Service with that name.
 const SCOPES: [&str; 2] = ["PATRONI_SCOPE", "SCOPE"];
 
 /// Whether Patroni decides which of the pods is the primary.
@@ -21,8 +21,8 @@ pub fn decides(workload: &Workload<'_>, container: &Value) -> bool {
     workload.replicas() > 1 && (name == "patroni" || name.starts_with("spilo") || is_called())
 }
 
-/// `host:port` of what leads to the primary: the PgBouncer before it, where one is there and answers on the servers' port, or else
-/// a Service. `None` where neither can be told from the manifests.
+/// The `host:port` that leads to the primary: a PgBouncer in front of it, if one serves the servers' port, or else a
+/// Service. `None` if neither can be determined from the manifests.
 pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &Value, port: u16) -> Option<String> {
     let mut services = manifests.of_kind("Service").filter(|service| service.namespace() == workload.namespace);
     let primary = services.find(|service| is_of_primary(service, workload, container))?;
@@ -36,7 +36,7 @@ pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &
     Some(format!("{}.{}.svc:{port}", found.name(), found.namespace()))
 }
 
-/// Whether a workload is told of a host of that name.
+/// Whether a workload's settings mention this host.
 fn names(manifests: &Manifests<'_>, workload: &Workload<'_>, host: &str) -> bool {
     let is_part = |c: char| !c.is_ascii_alphanumeric() && c != '-';
     Settings::of(manifests, workload).text.split(is_part).any(|word| word == host)
@@ -52,7 +52,7 @@ fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value)
     let labels = workload.labels();
     let is_role = |key: &str| ROLES.contains(&key);
     let (roles, others): (Vec<_>, Vec<_>) = selector.iter().partition(|(key, _)| is_role(key));
-    let is_primary = |value: &Value| value.as_str().is_some_and(|role| OF_PRIMARY.contains(&role));
+    let is_primary = |value: &Value| value.as_str().is_some_and(|role| PRIMARY_ROLES.contains(&role));
     !roles.is_empty()
         && roles.iter().all(|(_, value)| is_primary(value))
         && others.iter().all(|(key, value)| labels.get(key.as_str()).copied() == value.as_str())

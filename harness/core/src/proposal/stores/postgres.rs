@@ -1,4 +1,4 @@
-//! A PostgreSQL as clients log in to it, as far as the manifests say how.
+//! PostgreSQL login details, as far as the manifests specify them.
 
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list};
@@ -10,17 +10,17 @@ use serde_json::{Value, json};
 /// The key under which a password of the manifests is put into a Secret for clients.
 const KEY: &str = "password";
 
-/// The superuser, as the images of PostgreSQL, of Patroni and of Spilo have him from variables.
+/// Variables that set the superuser in the PostgreSQL, Patroni and Spilo images.
 const USERS: [&str; 3] = ["POSTGRES_USER", "PATRONI_SUPERUSER_USERNAME", "PGUSER_SUPERUSER"];
 const PASSWORDS: [&str; 3] = ["POSTGRES_PASSWORD", "PATRONI_SUPERUSER_PASSWORD", "PGPASSWORD_SUPERUSER"];
 
-/// Whom clients log in as, and to what.
+/// The database and credentials that clients use.
 pub struct Login {
     pub database: String,
     pub user: String,
-    /// Where the password is, as a contract writes it; null where none is asked for.
+    /// The password's location in contract format; null if none is required.
     pub password: Value,
-    /// The Secret that clients have it from, where the manifests have it in none.
+    /// A Secret to create for clients, if the manifests do not keep the password in one.
     pub secret: Option<Row>,
 }
 
@@ -30,11 +30,11 @@ enum Variable<'a> {
     Text(&'a str),
     /// A key of a Secret.
     Secret(&'a str, &'a str),
-    /// It is set, and to what is not in the manifests.
+    /// Set to a value that is not in the manifests.
     Hidden,
 }
 
-/// A container and whose it is.
+/// A container and its workload.
 struct Server<'m, 'a> {
     manifests: &'m Manifests<'a>,
     workload: &'m Workload<'a>,
@@ -42,7 +42,7 @@ struct Server<'m, 'a> {
 }
 
 impl Login {
-    /// What the image makes of its variables. The error says why that cannot be told.
+    /// Derives the login from the container's variables, as the image does. The error says why it cannot be determined.
     pub fn of<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, container: &'a Value) -> Result<Self, String> {
         let server = Server { manifests, workload, container };
         let user = server.text(&USERS)?.unwrap_or_else(|| "postgres".to_owned());
@@ -70,7 +70,7 @@ impl<'a> Server<'_, 'a> {
                 Ok((Value::Null, None))
             }
             Variable::Unset | Variable::Hidden => {
-                Err("the manifests do not say its POSTGRES_PASSWORD: add `password: {secret: NAME, key: KEY}`"
+                Err("the manifests do not specify its POSTGRES_PASSWORD: add `password: {secret: NAME, key: KEY}`"
                     .to_owned())
             }
         }
@@ -82,9 +82,9 @@ impl<'a> Server<'_, 'a> {
         variables.find(|variable| !matches!(variable, Variable::Unset)).unwrap_or(Variable::Unset)
     }
 
-    /// What the first of these variables is set to that is set.
+    /// The value of the first of these variables that is set.
     fn text(&self, names: &[&str]) -> Result<Option<String>, String> {
-        let hidden = || format!("the manifests do not say its {}: put it into `kind`", names[0]);
+        let hidden = || format!("the manifests do not specify its {}: put it into `kind`", names[0]);
         match self.first(names) {
             Variable::Unset => Ok(None),
             Variable::Text(text) => Ok(Some(text.to_owned())),

@@ -1,4 +1,4 @@
-//! What is said to a program: its commands, its variables, and the ConfigMaps that its pods use.
+//! A program's settings: its commands, its variables, and the ConfigMaps that its pods use.
 
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifests, list};
@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 pub struct Settings {
     /// Options read like lines of a file, variables as `NAME=value`.
     pub text: String,
-    /// The same in small letters with dots between words, however a file, an option or a variable spells them.
+    /// The text in lower case with dots between words, so that files, options and variables are spelled alike.
     spelled: String,
     /// How much of the text is commands, in bytes.
     commands: usize,
@@ -45,25 +45,25 @@ impl Settings {
         Self { text, spelled, commands, files }
     }
 
-    /// What a server of Redis is told under this name: arguments outweigh files, and of several lines the last counts.
+    /// The value of a Redis directive: arguments override files, and the last of several lines wins.
     pub fn directive(&self, name: &str) -> Option<&str> {
         let (commands, files) = self.text.split_at(self.commands);
         let of_scripts = || last_after(files, &format!("--{name}"));
         last_after(commands, name).or_else(of_scripts).or_else(|| last_after(files, name))
     }
 
-    /// How often JetStream writes to disk, as the configuration of a NATS server has it.
+    /// JetStream's `sync_interval` from the NATS server configuration.
     pub fn sync_interval(&self) -> Option<&str> {
-        let said = lines(&self.text).filter_map(|line| {
+        let values = lines(&self.text).filter_map(|line| {
             let (_, value) = line.split_once("sync_interval")?;
             let value = value.trim_start_matches([' ', '=', ':', '"', '\'']);
             value.split(|c: char| !c.is_ascii_alphanumeric()).next().filter(|value| !value.is_empty())
         });
-        said.last()
+        values.last()
     }
 
-    /// Whether the manifests have every configuration file that the commands name, so that what they do not say is left to the
-    /// program.
+    /// Whether the manifests contain every configuration file that the commands name, so that anything unset has the
+    /// program's default.
     pub fn are_whole(&self) -> bool {
         let words = self.text[..self.commands].split_whitespace().filter(|word| word.ends_with(".conf"));
         let mut names = words.map(|path| path.rsplit('/').next().unwrap_or(path));
@@ -97,18 +97,18 @@ impl Settings {
     }
 }
 
-/// Lines that are no comments.
+/// Lines that are not comments.
 fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter(|line| !line.trim_start().starts_with('#'))
 }
 
 /// The word after the last mention of a name.
 fn last_after<'t>(text: &'t str, name: &str) -> Option<&'t str> {
-    let said = lines(text).filter_map(|line| {
+    let values = lines(text).filter_map(|line| {
         let words = line.split(|c: char| c.is_whitespace() || c == '=').map(|word| word.trim_matches(['"', '\'']));
         words.filter(|word| !word.is_empty()).skip_while(|word| *word != name).nth(1)
     });
-    said.last()
+    values.last()
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
-//! Policies as a table, and what counts once something of a proposal is confirmed.
+//! Tests of the network table proposed from NetworkPolicies, and of partly confirmed proposals.
 
 use super::{SHOP, deployment, proposed, store};
 use crate::Contract;
 
 #[test]
-fn policies_become_rows_to_confirm_and_what_is_not_understood_is_told() {
+fn policies_become_unconfirmed_rows_and_unsupported_parts_are_reported() {
     let (text, _) = proposed(SHOP);
     for row in [
         "restrictedIngress: [web]",
@@ -13,8 +13,8 @@ fn policies_become_rows_to_confirm_and_what_is_not_understood_is_told() {
         "- {from: [web], to: [dns], ports: [53], protocols: [udp], unconfirmed: true}",
         "- {from: [web], to: [bus], ports: [4222], unconfirmed: true}",
         "- {from: [web], to: [outside], ports: [443], unconfirmed: true}",
-        "Is the cloud's metadata service meant?\n    - {from: [web], to: [metadata], ports: [443], unconfirmed: true}",
-        "# Not understood, so add a row if one is meant: NetworkPolicy web in deploy/all.yaml: port {port: 9} of web",
+        "Is access to the cloud metadata service intended?\n    - {from: [web], to: [metadata], ports: [443], unconfirmed: true}",
+        "# Not understood, so add a row if needed: NetworkPolicy web in deploy/all.yaml: port {port: 9} of web",
         "open:\n    - {from: [web], to: [anywhere], protocols: [tcp, udp],\n       \
          reference: \"not understood, so left open: peer {ipBlock: {cidr: \\\"10.1.0.0/16\\\"}} of NetworkPolicy web\", unconfirmed: true}",
     ] {
@@ -22,7 +22,7 @@ fn policies_become_rows_to_confirm_and_what_is_not_understood_is_told() {
     }
 }
 
-/// A policy of the pods `web` in the namespace `a`.
+/// A NetworkPolicy for the `web` pods in namespace `a`.
 fn policy(spec: &str) -> String {
     format!(
         "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: web, namespace: a}}\n\
@@ -31,7 +31,7 @@ fn policy(spec: &str) -> String {
 }
 
 #[test]
-fn peers_have_names_of_their_own_that_pods_can_have() {
+fn peer_names_are_unique_and_valid_pod_names() {
     let from = |labels: &str| {
         format!("{{namespaceSelector: {{matchLabels: {{name: ext}}}}, podSelector: {{matchLabels: {{{labels}}}}}}}")
     };
@@ -48,7 +48,7 @@ fn peers_have_names_of_their_own_that_pods_can_have() {
     assert_eq!(network.ingress[0].from.len(), 3, "{text}");
 }
 
-/// The same contract with its marks taken off, but for those that a text begins.
+/// The contract with every `unconfirmed` flag cleared, except those within the text `but`.
 fn confirmed(text: &str, but: &str) -> Contract {
     let marked = text.replace(but, "KEPT");
     let text = marked.replace("unconfirmed: true", "unconfirmed: false").replace("KEPT", but);
@@ -56,7 +56,7 @@ fn confirmed(text: &str, but: &str) -> Contract {
 }
 
 #[test]
-fn a_confirmed_promise_counts_for_nothing_while_its_figures_are_invented() {
+fn promise_stays_unconfirmed_while_its_objectives_are_unconfirmed() {
     let (cluster, _) = proposed(&store("db", "redis:7", 6, "[\"--cluster-enabled\", \"yes\"]", ""));
     let (shop, _) = proposed(SHOP);
     for (text, id, mark) in [
@@ -66,8 +66,9 @@ fn a_confirmed_promise_counts_for_nothing_while_its_figures_are_invented() {
         (&shop, "network", "  promise: network\n  unconfirmed: true"),
     ] {
         assert!(text.contains(mark), "{mark} is not in\n{text}");
-        let guesses = |contract: &Contract| contract.unconfirmed_promises().map(str::to_owned).collect::<Vec<String>>();
-        assert_eq!(guesses(&confirmed(text, mark)), [id]);
+        let unconfirmed =
+            |contract: &Contract| contract.unconfirmed_promises().map(str::to_owned).collect::<Vec<String>>();
+        assert_eq!(unconfirmed(&confirmed(text, mark)), [id]);
         assert!(!confirmed(text, "\u{0}").is_unconfirmed(id));
     }
     assert!(shop.contains("namespace: ingress-nginx, unconfirmed: true"), "{shop}");

@@ -1,4 +1,4 @@
-//! Stores and their quorums, and budgets.
+//! Tests of proposed stores, quorums and disruption budgets.
 
 use super::{SOURCE, budget, default_contract, deployment, manifests, proposed, store};
 use crate::duration::HumanDuration;
@@ -41,7 +41,7 @@ fn a_store_that_clients_cannot_use_as_it_is_stays_a_comment() {
         ("redis:7", 6, locked, Some("its settings have requirepass")),
         ("redis:7", 4, cluster, Some("4 members are not three or more primaries with 1 replicas each")),
         ("bitnami/redis:7", 6, cluster, Some("a stand-in runs in place of bitnami/redis:7")),
-        ("redis:7", 3, "[]", Some("who of its members is the primary cannot be told")),
+        ("redis:7", 3, "[]", Some("cannot determine which member is the primary")),
     ] {
         let (text, contract) = proposed(&store("db", image, replicas, args, ""));
         assert_eq!(contract.stores.is_empty(), why.is_some(), "{text}");
@@ -80,7 +80,7 @@ fn a_single_server_promises_to_keep_data_only_where_it_can() {
     for (image, args, env, has_claim, why) in [
         ("postgres:16.3", "[]", password, true, None),
         ("postgres:16.3", "[]", password, false, Some("it has no volume claim")),
-        ("postgres:16.3", "[]", "", true, Some("the manifests do not say its POSTGRES_PASSWORD")),
+        ("postgres:16.3", "[]", "", true, Some("the manifests do not specify its POSTGRES_PASSWORD")),
         ("postgres:16.3", "[]", "{name: POSTGRES_HOST_AUTH_METHOD, value: trust}", true, None),
         ("redis:7", log, "", true, None),
         ("redis:7", log, "", false, Some("it has no volume claim")),
@@ -120,7 +120,7 @@ fn clients_log_in_to_a_database_as_the_manifests_say() {
     }
 }
 
-/// Three servers of which Patroni makes one the primary, a Service for that one, and a PgBouncer that is told of this host.
+/// Three Patroni servers, a Service for the primary, and a PgBouncer that connects to `pooled_host`.
 fn replicated(image: &str, selector: &str, pooled_host: &str) -> String {
     let password = "{name: PATRONI_SUPERUSER_PASSWORD, value: x}, {name: PATRONI_SCOPE, value: db-leader}";
     let servers = store("db", image, 3, "[]", "").replace("name: main,", &format!("name: main, env: [{password}],"));
@@ -137,7 +137,7 @@ fn replicated(image: &str, selector: &str, pooled_host: &str) -> String {
 }
 
 #[test]
-fn clients_of_a_replicated_database_are_led_to_its_primary() {
+fn clients_of_a_replicated_database_connect_to_its_primary() {
     let of_role = "selector: {app: db, role: master},";
     for (image, selector, pooled_host, endpoint) in [
         ("patroni:3", of_role, "db-leader.db.svc", Some("pool.db.svc:5432")),
@@ -158,10 +158,10 @@ fn clients_of_a_replicated_database_are_led_to_its_primary() {
 }
 
 #[test]
-fn what_contradicts_itself_is_left_out_and_says_so() {
+fn contradictory_entries_are_omitted_with_a_reason() {
     for (budget, quorum, why) in [
-        (budget("db", "maxUnavailable: 2"), 0, "a PodDisruptionBudget lets it go down to 1"),
-        (budget("db", "minAvailable: 4"), 1, "it wants more pods available than the 3 that there are"),
+        (budget("db", "maxUnavailable: 2"), 0, "a PodDisruptionBudget allows its ready pods to drop to 1"),
+        (budget("db", "minAvailable: 4"), 1, "it requires more available pods than the 3 that exist"),
         (budget("other", "minAvailable: 1"), 1, "it selects no workload of the manifests"),
         (budget("db", "minAvailable: some"), 1, "neither minAvailable nor maxUnavailable is a number of pods"),
     ] {
@@ -186,8 +186,8 @@ fn a_store_is_found_behind_a_sidecar_and_by_its_variables() {
         (kafka(roles), Ok(2)),
         (kafka(&voters("0@db-0:9093,1@db-1:9093,2@db-2:9093")), Ok(2)),
         (kafka(&voters("0@db-0:9093")), left_out("its settings name 1 voters and it has 3 pods")),
-        (kafka("{name: KAFKA_PROCESS_ROLES, value: broker}"), left_out("how many brokers must stay follows")),
-        (kafka(""), left_out("how many brokers must stay follows")),
+        (kafka("{name: KAFKA_PROCESS_ROLES, value: broker}"), left_out("the required number of brokers depends")),
+        (kafka(""), left_out("the required number of brokers depends")),
         (search("data"), left_out("its nodes do not vote")),
         (search("master,data"), Ok(2)),
         (rabbit, Ok(2)),
@@ -199,8 +199,8 @@ fn a_store_is_found_behind_a_sidecar_and_by_its_variables() {
         let (text, contract) = proposed(&format!("{}containers: {containers}{}", &all[..from], &all[to..]));
         match expected {
             Ok(least) => assert_eq!(contract.quorums[0].min_ready.value, least, "{text}"),
-            Err(told) => {
-                assert!(text.contains(&told), "{told} is not in\n{text}");
+            Err(comment) => {
+                assert!(text.contains(&comment), "{comment} is not in\n{text}");
                 assert!(contract.quorums.is_empty(), "{text}");
             }
         }
@@ -231,7 +231,7 @@ fn an_applications_own_cache_is_no_store_unless_a_service_reaches_it() {
 }
 
 #[test]
-fn plain_stores_are_asked_by_their_own_protocol() {
+fn plain_stores_are_probed_with_their_own_protocol() {
     let asked = |image: &str, args: &str, port: u16| {
         let text = store("db", image, 1, args, "").replace("port: 6379", &format!("port: {port}"));
         let contract = default_contract(SOURCE, &manifests(&text), true).unwrap().contract;

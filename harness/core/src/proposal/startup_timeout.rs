@@ -1,4 +1,4 @@
-//! How long a deployment without a contract may take to come up or to be replaced: as long as its own probes make it take.
+//! The startup and rollout timeout of a deployment without a contract, derived from its probe settings.
 
 use crate::manifests::Manifests;
 use crate::manifests::workload::Workload;
@@ -8,10 +8,10 @@ use serde_json::Value;
 const LEAST: u64 = 300;
 const MOST: u64 = 900;
 
-/// Seconds that a pod may take beside what its probes wait: for its predecessor's end, its volumes and its image.
+/// Seconds allowed per pod on top of probe delays: for the old pod's termination, volumes and the image pull.
 const FOR_EACH_POD: u64 = 45;
 
-/// In seconds.
+/// The steady state timeout, in seconds.
 pub fn steady_within(known: &Manifests<'_>) -> u64 {
     let longest = known.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
         // Pods of a StatefulSet are replaced one by one, and those of a Deployment by quarters.
@@ -21,7 +21,7 @@ pub fn steady_within(known: &Manifests<'_>) -> u64 {
     longest.max().unwrap_or(0).clamp(LEAST, MOST)
 }
 
-/// Seconds until a pod counts as available whose programs answer at once.
+/// Seconds until a pod counts as available, if its programs respond immediately.
 fn until_available(workload: &Workload<'_>) -> u64 {
     let of_probe = |probe: &Value| {
         let number = |key: &str, default: u64| probe[key].as_u64().unwrap_or(default).min(MOST);
