@@ -1,4 +1,4 @@
-//! A client of one cluster.
+//! The Kubernetes API client for one cluster.
 
 mod explain;
 
@@ -25,63 +25,63 @@ pub const RUN_LABEL: &str = "gauntlet.test/run";
 /// The field manager of everything we apply.
 pub const MANAGER: &str = "gauntlet";
 
-/// How long an API server may take to say who it is, tries again included.
+/// Timeout for version and readiness requests, including retries.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// Requests that may wait to be sent.
+/// The size of the request buffer.
 const AT_ONCE: usize = 1024;
 
-/// The oldest Kubernetes that the harness is made for, as major and minor version.
+/// The oldest supported Kubernetes, as major and minor version.
 const OLDEST: (u32, u32) = (1, 30);
 
-/// What an API server says of itself.
+/// The result of a request to the API server's `/readyz`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Readiness {
     Ready,
-    /// It answers: what it says instead.
+    /// The server responded that it is not ready, with this message.
     Unready(String),
-    /// Nobody listens there: what the connection said.
+    /// The connection was refused, with this error.
     Refused(String),
-    /// No answer comes for another reason: why.
+    /// There was no response, for this other reason.
     Unreachable(String),
 }
 
-/// A cluster's API as we reach it.
+/// A client and connection details for a cluster's API.
 #[derive(Clone)]
 pub struct Access {
     pub client: Client,
     pub kubeconfig: PathBuf,
-    /// The context of the kubeconfig, where it need not be the current one.
+    /// The kubeconfig context, if one was chosen instead of the current context.
     pub context: Option<String>,
     /// The URL of the API server.
     pub server: String,
-    /// Others live on this cluster: what does not carry [`RUN_LABEL`] is not ours to change.
+    /// The cluster has other users: objects without [`RUN_LABEL`] must not be changed.
     pub is_shared: bool,
-    /// What the API server did not serve at once.
+    /// Statistics on requests that had to be retried.
     pub retry_stats: RetryStats,
-    /// When the kubeconfig's client certificate expired, where it had when the kubeconfig was read.
+    /// The expiry date of the client certificate, if it had already expired when the kubeconfig was read.
     pub certificate_expired: Option<String>,
-    /// Who signed the certificates that this process has made for the cluster.
+    /// The signers of the certificates that this process created for the cluster.
     pub signers: Signers,
 }
 
 impl Access {
     /// # Errors
-    /// The file cannot be read or used, said with its path.
+    /// The file cannot be read or used. The error names its path.
     pub async fn from_kubeconfig(path: &Path) -> Result<Self, Error> {
         Self::with_options(path, KubeConfigOptions::default()).await
     }
 
-    /// A context of a cluster that is not ours alone.
+    /// Connects to a context of a shared cluster.
     ///
     /// # Errors
-    /// The file cannot be read or used, or has no such context: which it has.
+    /// The file cannot be read or used, or has no such context. The hint suggests existing contexts.
     pub async fn from_context(path: &Path, context: &str) -> Result<Self, Error> {
         let known: Vec<String> = read(path)?.contexts.into_iter().map(|known| known.name).collect();
         if !known.iter().any(|name| name == context) {
-            let trouble = Error::input(format!("{} has no context called `{context}`", path.display()));
+            let error = Error::input(format!("{} has no context called `{context}`", path.display()));
             let hint = suggest::sentence(context, known.iter().map(String::as_str));
-            return Err(hint.into_iter().fold(trouble, Error::hint));
+            return Err(hint.into_iter().fold(error, Error::hint));
         }
         let options = KubeConfigOptions { context: Some(context.to_owned()), ..KubeConfigOptions::default() };
         let access = Self::with_options(path, options).await?;
@@ -93,7 +93,7 @@ impl Access {
         let mut config = kube::Config::from_custom_kubeconfig(read(path)?, &options)
             .await
             .map_err(|error| explain::bad_kubeconfig(path, &error))?;
-        // The client's own repetition would hide the refusal of an eviction by a budget.
+        // The client's built-in retries would hide an eviction that a disruption budget refused.
         config.default_retry = false;
         let server = config.cluster_url.to_string();
         let certificate_expired =
@@ -105,28 +105,28 @@ impl Access {
         };
         let builder = ClientBuilder::try_from(config).map_err(|error| why(error).doing(doing()))?;
         let retry_stats = RetryStats::default();
-        let again = RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
-        let client = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&again).build();
+        let retry = RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
+        let client = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&retry).build();
         let (kubeconfig, signers) = (path.to_owned(), Signers::default());
         let (is_shared, context) = (false, None);
         Ok(Self { client, kubeconfig, context, server, is_shared, retry_stats, certificate_expired, signers })
     }
 
-    /// The kinds that the API serves, in one document: asked for group by group, one group that is going, since its
-    /// definition was deleted, or whose server is down would hide all others.
+    /// Discovers the API's kinds with aggregated discovery. With per-group discovery, one group whose CRD is being
+    /// deleted or whose server is down would hide all others.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn kinds(&self) -> Result<Discovery, kube::Error> {
         match Discovery::new(self.client.clone()).run_aggregated().await {
             Ok(kinds) => Ok(kinds),
-            // A proxy may have dropped what was asked for.
+            // A proxy may have dropped the request for aggregated discovery.
             Err(_) => Discovery::new(self.client.clone()).run().await,
         }
     }
 
     /// # Errors
-    /// The API does not answer, or is older than the harness is made for.
+    /// The API does not respond, or its version is too old.
     pub async fn check_version(&self) -> Result<(), Error> {
         let version = self.version().await?;
         match minor_version(&version) {
@@ -138,7 +138,7 @@ impl Access {
         }
     }
 
-    /// The version that the API server says it is, for example `v1.36.0`.
+    /// The API server's version, for example `v1.36.0`.
     ///
     /// # Errors
     /// The API does not answer.
@@ -151,13 +151,13 @@ impl Access {
         }
     }
 
-    /// Whether the API server calls itself ready.
+    /// Queries the API server's `/readyz`.
     pub async fn readiness(&self) -> Readiness {
         let mut request = http::Request::new(vec![]);
         *request.uri_mut() = http::Uri::from_static("/readyz");
         match timeout(ANSWERS_WITHIN, self.client.request_text(request)).await {
             Ok(Ok(_)) => Readiness::Ready,
-            Ok(Err(kube::Error::Api(status))) => Readiness::Unready(said(&kube::Error::Api(status))),
+            Ok(Err(kube::Error::Api(status))) => Readiness::Unready(error_message(&kube::Error::Api(status))),
             Ok(Err(error)) if is_refused(&error) => Readiness::Refused(cause(&error)),
             Ok(Err(error)) => Readiness::Unreachable(cause(&error)),
             Err(_) => Readiness::Unreachable(format!("no answer within {} s", ANSWERS_WITHIN.as_secs())),
@@ -170,21 +170,21 @@ impl Access {
             Some((why, hint)) => (why, format!("{hint} in {file}")),
             None => (
                 why.to_owned(),
-                format!("is the cluster running, and are its address and the credentials in {file} those of today?"),
+                format!("is the cluster running, and are its address and the credentials in {file} up to date?"),
             ),
         };
         Error::input(format!("cannot use the API server {}: {why}", self.server)).hint(hint)
     }
 }
 
-/// What was behind an error: the layers above only say that a request failed.
+/// The root cause of an error: the outer layers only report that a request failed.
 fn cause(error: &kube::Error) -> String {
     if let kube::Error::Api(_) = error {
-        return said(error);
+        return error_message(error);
     }
     let mut innermost: &(dyn std::error::Error + 'static) = error;
     loop {
-        // Its own text holds all that a credential program printed.
+        // The error's own text includes everything that a credential program printed.
         if let Some(error) = innermost.downcast_ref::<AuthError>() {
             return explain::no_credentials(error, None).message;
         }
@@ -206,19 +206,20 @@ fn client_certificate(user: &AuthInfo) -> Option<Vec<u8>> {
 fn is_refused(error: &(dyn std::error::Error + 'static)) -> bool {
     match error.downcast_ref::<io::Error>() {
         Some(error) if error.kind() == io::ErrorKind::ConnectionRefused => true,
-        // The source of such an error is not what it wraps, but the source of that.
+        // `source()` of an `io::Error` skips the wrapped error and returns that error's source.
         Some(error) => error.get_ref().is_some_and(|wrapped| is_refused(wrapped)),
         None => error.source().is_some_and(is_refused),
     }
 }
 
-/// Why no client could be made. What the TLS library says of a client certificate is of no help to who has to mend it.
+/// The error for a client that could not be built. Adds a hint where the TLS library's message about the client
+/// certificate is unhelpful.
 fn unusable(error: &str) -> Error {
-    let trouble = Error::input(error);
+    let invalid = Error::input(error);
     if !error.contains("UnsupportedCertVersion") {
-        return trouble;
+        return invalid;
     }
-    trouble.hint(
+    invalid.hint(
         "the client certificate is of X.509 version 1, which this program refuses; issue one with an extension, \
          such as extendedKeyUsage=clientAuth, which makes it one of version 3",
     )
@@ -234,8 +235,8 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
-/// What Kubernetes said, in one line, without the noise of its debug form.
-pub fn said(error: &kube::Error) -> String {
+/// A Kubernetes error as a one-line message, without the noise of its debug form.
+pub fn error_message(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if status.reason == explain::NOT_KUBERNETES => {
             explain::foreign(status.code, &status.message)
@@ -253,7 +254,7 @@ mod tests {
     use serde_json::{Value, json};
 
     /// A server that lists a group whose own document is gone.
-    fn with_a_group_that_is_going() -> Access {
+    fn with_a_deleted_group() -> Access {
         let list = |items: Value| json!({"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "items": items});
         let pods =
             json!({"resource": "pods", "responseKind": {"kind": "Pod"}, "scope": "Namespaced", "verbs": ["list"]});
@@ -281,19 +282,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_group_that_is_going_hides_no_other() {
-        let kinds = with_a_group_that_is_going().kinds().await.expect("the kinds");
+    async fn a_deleted_group_hides_no_other() {
+        let kinds = with_a_deleted_group().kinds().await.expect("the kinds");
         assert!(kinds.resolve_gvk(&GroupVersionKind::gvk("", "v1", "Pod")).is_some());
     }
 
     #[tokio::test]
-    async fn an_api_server_that_cannot_be_reached_is_told_in_words_with_its_address_and_what_to_do() {
-        let access = Access { server: "https://there:6443/".to_owned(), ..with_a_group_that_is_going() };
-        for (said, why, hint) in [
-            ("Connection refused (os error 111)", "nobody listens there", "start the cluster"),
-            ("failed to lookup address information: Name or service not known", "no host of that name", "mend"),
+    async fn unreachable_api_server_error_has_address_and_hint() {
+        let access = Access { server: "https://there:6443/".to_owned(), ..with_a_deleted_group() };
+        for (message, why, hint) in [
+            ("Connection refused (os error 111)", "nothing is listening there", "start the cluster"),
+            ("failed to lookup address information: Name or service not known", "no host of that name", "fix"),
             ("it does not answer within 10 s", "it does not answer within 10 s", "is the cluster running"),
-            // As rustls says it.
+            // The message of rustls.
             (
                 "invalid peer certificate: certificate expired: verification time 9 (UNIX), but certificate is not valid after 5 \
                  (4 seconds ago)",
@@ -301,7 +302,7 @@ mod tests {
                 "renew",
             ),
         ] {
-            let error = access.unreachable(said);
+            let error = access.unreachable(message);
             assert!(error.message.contains("https://there:6443/") && error.message.contains(why), "{error}");
             assert!(error.hints[0].contains(hint), "{:?}", error.hints);
         }
@@ -317,9 +318,9 @@ mod tests {
     }
 
     #[test]
-    fn an_old_client_certificate_is_told_with_what_to_do() {
-        let said = "invalid private key: invalid peer certificate: Other(OtherError(UnsupportedCertVersion))";
-        assert!(unusable(said).hints.iter().any(|hint| hint.contains("extendedKeyUsage=clientAuth")));
+    fn x509_v1_client_certificate_gets_a_hint() {
+        let message = "invalid private key: invalid peer certificate: Other(OtherError(UnsupportedCertVersion))";
+        assert!(unusable(message).hints.iter().any(|hint| hint.contains("extendedKeyUsage=clientAuth")));
         assert!(unusable("no such host").hints.is_empty());
     }
 

@@ -1,23 +1,23 @@
-//! Pods of ours, which run the agent: confined so that a namespace admits them that enforces the standard `restricted`,
-//! wherever what they do allows it.
+//! Building blocks for harness pods, which run the agent. They meet the `restricted` Pod Security Standard wherever
+//! their task allows it.
 
 use serde_json::{Value, json};
 
-/// The label of everything that runs the agent, by what it does there; policies let clients in by it.
+/// The label on everything that runs the agent; its value is the role. NetworkPolicies admit clients by it.
 pub const AGENT_LABEL: &str = "gauntlet.test/agent";
 
-/// Its value on pods that use the deployment.
+/// The value of [`AGENT_LABEL`] on client pods.
 pub const CLIENT: &str = "client";
 
-/// Whom the agent's image runs as. Said in pods too, since a cluster does not look into images.
+/// The user of the agent's image. Also set in pod specs, since admission does not inspect images.
 const USER: u32 = 65532;
 
-/// A container that has the agent, with the user of its pod.
+/// An agent container that runs as its pod's user.
 pub fn container(name: &str, image: &str) -> Value {
     json!({
         "name": name,
         "image": image,
-        // It may be on the nodes and nowhere else.
+        // The image may exist only on the nodes, not in a registry.
         "imagePullPolicy": "IfNotPresent",
         "securityContext": {
             "allowPrivilegeEscalation": false,
@@ -28,7 +28,7 @@ pub fn container(name: &str, image: &str) -> Value {
     })
 }
 
-/// The same in somebody else's pod, whose user may be anybody.
+/// An agent container for another workload's pod, which may run as any user.
 pub fn guest(name: &str, image: &str) -> Value {
     let mut container = container(name, image);
     for (field, value) in [("runAsNonRoot", json!(true)), ("runAsUser", json!(USER)), ("runAsGroup", json!(USER))] {
@@ -37,7 +37,7 @@ pub fn guest(name: &str, image: &str) -> Value {
     container
 }
 
-/// `securityContext` of a pod of ours.
+/// The `securityContext` of a harness pod.
 pub fn security() -> Value {
     json!({
         "runAsNonRoot": true,
@@ -48,7 +48,7 @@ pub fn security() -> Value {
     })
 }
 
-/// `affinity` of a pod that is to be on this node. The label with a host's name may be another than the node's.
+/// The `affinity` that pins a pod to this node. It matches the node's name, since the hostname label may differ.
 pub fn on_node(node: &str) -> Value {
     let term = json!({"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]});
     json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}})
@@ -58,10 +58,10 @@ pub fn on_node(node: &str) -> Value {
 mod tests {
     use super::*;
 
-    /// What the standard `restricted` of Pod Security wants and a pod has not, by container.
+    /// The controls of the `restricted` Pod Security Standard that a pod violates, by container.
     ///
-    /// The controls of `restricted` and those of `baseline` that pods of ours could break; volumes of other kinds than those
-    /// it allows are not looked for.
+    /// Covers the controls of `restricted` and those of `baseline` that harness pods could violate. Volume types are
+    /// not checked.
     fn unrestricted(spec: &Value) -> Vec<String> {
         let mut lacking = Vec::new();
         for path in ["hostNetwork", "hostPID", "hostIPC"] {
@@ -89,16 +89,16 @@ mod tests {
     }
 
     #[test]
-    fn pods_of_ours_and_guests_in_those_of_others_are_restricted() {
-        let ours = json!({"securityContext": security(), "containers": [container("a", "i")]});
-        assert_eq!(unrestricted(&ours), [""; 0]);
+    fn harness_pods_and_guest_containers_are_restricted() {
+        let harness_pod = json!({"securityContext": security(), "containers": [container("a", "i")]});
+        assert_eq!(unrestricted(&harness_pod), [""; 0]);
         let theirs =
             json!({"securityContext": {"runAsUser": 0}, "containers": [], "ephemeralContainers": [guest("a", "i")]});
         assert_eq!(unrestricted(&theirs), [""; 0]);
     }
 
     #[test]
-    fn what_is_not_restricted_is_seen() {
+    fn violations_of_restricted_are_detected() {
         let privileges = json!({"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true});
         let spec = json!({"hostPID": true, "securityContext": {"runAsNonRoot": true, "runAsUser": 65532},
             "containers": [{"name": "a", "securityContext": privileges}]});

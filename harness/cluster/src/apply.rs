@@ -1,7 +1,7 @@
 //! Server-side apply of many objects, with every error reported and none hiding another.
 
-use crate::access::{Access, MANAGER, RUN_LABEL, said};
-use crate::order;
+use crate::access::{Access, MANAGER, RUN_LABEL, error_message};
+use crate::apply_order;
 use crate::ownership;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -19,19 +19,19 @@ use tokio::time::{Instant, timeout};
 /// How long the API may take to serve a new kind.
 const ESTABLISHED_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long the controller of ServiceAccounts may take to make that of a new namespace.
+/// How long the ServiceAccount controller may take to create a new namespace's default account.
 const ACCOUNT_COMES_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long a full quota may take to have room again: pods of jobs end by themselves.
+/// How long to wait for room in an exhausted quota: Job pods finish by themselves.
 const ROOM_COMES_WITHIN: Duration = Duration::from_secs(120);
 
-/// Between two tries; a watch would need a permission that nothing else needs.
-const ASK_EVERY: Duration = Duration::from_millis(100);
+/// The retry interval; a watch would need an extra permission.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Why objects could not be applied.
 #[derive(Debug)]
 pub enum NotApplied {
-    /// What the API refused, of how many.
+    /// The refused objects, and the total number of objects.
     Refused {
         refusals: Vec<Refusal>,
         of: usize,
@@ -45,7 +45,7 @@ pub struct Refusal {
     /// `Kind namespace/name`.
     pub object: String,
     pub message: String,
-    /// The object itself is wrong, whatever the cluster is like.
+    /// The object itself is invalid, regardless of the cluster.
     pub is_invalid: bool,
 }
 
@@ -62,16 +62,16 @@ impl From<NotApplied> for Error {
     }
 }
 
-/// Applies objects in dependency order, labelled with the run. On a cluster that has other users they must stand in
-/// namespaces of the run.
+/// Applies objects in dependency order, labelled with the run. On a shared cluster they must be in the run's
+/// namespaces.
 ///
 /// # Errors
-/// Every object that the API refused, with what it said.
+/// Lists every object that the API refused, with its message.
 pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, Error> {
     Ok(apply_or_refusals(access, run, objects).await?)
 }
 
-/// The same, with each refusal by itself.
+/// Like [`apply`], but returns the refusals individually.
 ///
 /// # Errors
 /// As [`apply`].
@@ -79,24 +79,24 @@ pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) 
     Applying { access, run, among_others: false, dry_run: false }.apply(objects).await
 }
 
-/// The objects that the API would refuse as they are, of these that are to change what runs. Nothing is applied.
+/// Dry-runs the objects and returns those that the API would refuse as invalid. Nothing is applied.
 ///
 /// # Errors
 /// The API does not answer.
 pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<Vec<Refusal>, Error> {
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
         Ok(_) => Ok(vec![]),
-        // What else it refuses may depend on objects that are not there yet.
+        // Other refusals may depend on objects that do not exist yet.
         Err(NotApplied::Refused { refusals, .. }) => Ok(refusals.into_iter().filter(|it| it.is_invalid).collect()),
         Err(NotApplied::Error(error)) => Err(error),
     }
 }
 
-/// Deletes objects. Those that are gone are no error. Of an object with the label of a run, one of the same name stays that is somebody
-/// else's: the API may have it since before, and the run was refused to apply its own.
+/// Deletes objects, ignoring those that do not exist. For an object with a run label, another owner's object of the
+/// same name is kept: it may have existed before, so that the run could not apply its own.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
     if objects.is_empty() {
         return Ok(());
@@ -124,8 +124,8 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
     Ok(())
 }
 
-/// The same for what has to stand beside objects of others. Nothing of theirs is changed, and where their quota is full,
-/// room in it is awaited.
+/// Like [`apply`], for objects in namespaces that the run does not own. Other owners' objects are not changed. Waits
+/// for room if the namespace's quota is exhausted.
 ///
 /// # Errors
 /// As [`apply`].
@@ -136,13 +136,13 @@ pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>)
 struct Applying<'a> {
     access: &'a Access,
     run: &'a str,
-    /// Namespaces may be anybody's.
+    /// Allows namespaces that the run does not own.
     among_others: bool,
-    /// The API only says what it would do.
+    /// Server-side dry run.
     dry_run: bool,
 }
 
-/// What was said to one object.
+/// Why one object was refused.
 struct Refused {
     message: String,
     is_invalid: bool,
@@ -161,12 +161,12 @@ impl Refused {
 
     fn by_api(error: &kube::Error) -> Self {
         let is_invalid = matches!(error, kube::Error::Api(status) if is_about_the_object(status.code, &status.message));
-        Self { message: said(error), is_invalid }
+        Self { message: error_message(error), is_invalid }
     }
 }
 
-/// Whether an answer of the API means that the object is wrong, and not that this user may not create it. Both are "forbidden"
-/// (403): admission refuses objects with it, too.
+/// Whether an API error means that the object is invalid, rather than that the user lacks permission. Both admission
+/// and authorization use 403 Forbidden.
 fn is_about_the_object(code: u16, message: &str) -> bool {
     match code {
         400 | 422 => true,
@@ -177,7 +177,7 @@ fn is_about_the_object(code: u16, message: &str) -> bool {
 
 impl Applying<'_> {
     async fn apply(&self, mut objects: Vec<Value>) -> Result<usize, NotApplied> {
-        order::by_dependency(&mut objects);
+        apply_order::by_dependency(&mut objects);
         let count = objects.len();
         let is_definition = |object: &Value| object["kind"] == "CustomResourceDefinition";
         let (definitions, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(is_definition);
@@ -221,7 +221,7 @@ impl Applying<'_> {
         }
     }
 
-    /// Tries again for as long as the reason of a refusal passes by itself.
+    /// Applies an object, retrying while the refusal is transient.
     async fn apply_in_time(&self, kinds: &Discovery, object: &Value) -> Result<(), Refused> {
         let started = Instant::now();
         loop {
@@ -230,7 +230,7 @@ impl Applying<'_> {
                     if passes_within(&refused.message, self.among_others)
                         .is_some_and(|within| started.elapsed() < within) =>
                 {
-                    tokio::time::sleep(ASK_EVERY).await;
+                    tokio::time::sleep(RETRY_INTERVAL).await;
                 }
                 applied => return applied,
             }
@@ -247,11 +247,11 @@ impl Applying<'_> {
             if is_namespaced {
                 self.check_namespace(namespace).await?;
             }
-            let found = api.get_opt(name).await.map_err(|error| said(&error))?;
+            let found = api.get_opt(name).await.map_err(|error| error_message(&error))?;
             if let Some(found) = found
-                && !ownership::may_change(self.access, self.run, &found).await.map_err(|error| said(&error))?
+                && !ownership::may_change(self.access, self.run, &found).await.map_err(|error| error_message(&error))?
             {
-                // A kind that is there already serves as well as one of ours would.
+                // An existing CRD works as well as one that the run applies.
                 let serves = object["kind"] == "CustomResourceDefinition";
                 return if serves { Ok(()) } else { Err("it exists already and is not this run's".to_owned().into()) };
             }
@@ -261,19 +261,21 @@ impl Applying<'_> {
         Ok(())
     }
 
-    /// Whether something of ours may stand there.
+    /// Checks that the run may create objects in the namespace.
     async fn check_namespace(&self, namespace: Option<&str>) -> Result<(), String> {
         let Some(namespace) = namespace else {
-            return Err("it names no namespace, and the context's own is somebody else's".to_owned());
+            return Err("it names no namespace, and the context's default namespace is not this run's".to_owned());
         };
-        if self.among_others || ownership::is_of(self.access, self.run, namespace).await.map_err(|e| said(&e))? {
+        if self.among_others
+            || ownership::is_of(self.access, self.run, namespace).await.map_err(|e| error_message(&e))?
+        {
             return Ok(());
         }
         Err(format!("namespace {namespace} is not this run's"))
     }
 }
 
-/// Gives an object, and what controllers make from it, the label of the run.
+/// Sets the run label on an object and on its templates.
 pub fn label(object: &mut Value, run: &str) {
     object["metadata"]["labels"][RUN_LABEL] = Value::from(run);
     for template in ["/spec/template", "/spec/jobTemplate", "/spec/jobTemplate/spec/template"] {
@@ -287,10 +289,10 @@ pub fn label(object: &mut Value, run: &str) {
     }
 }
 
-/// How long the reason of a refusal may take to pass by itself; `None` where it does not. Reasons are known only by the
-/// words of their admission plugins.
+/// How long to retry a transient refusal; `None` if it is permanent. Refusals can only be recognized by the messages of
+/// their admission plugins.
 fn passes_within(why: &str, among_others: bool) -> Option<Duration> {
-    // The namespace is so new that its ServiceAccount is not there yet. Others than the default one do not come by themselves.
+    // A new namespace has no default ServiceAccount yet. Other ServiceAccounts are not created automatically.
     if why.contains("error looking up service account") && why.contains("serviceaccount \"default\" not found") {
         return Some(ACCOUNT_COMES_WITHIN);
     }
@@ -319,12 +321,12 @@ fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource, ApiCapabil
     let gvk = GroupVersionKind::try_from(&types).map_err(|error| error.to_string())?;
     kinds.resolve_gvk(&gvk).ok_or_else(|| {
         let message = format!("the cluster has no kind {} in {}", types.kind, types.api_version);
-        // Others come with an operator, which a cluster may lack.
+        // Other kinds come from an operator, which a cluster may lack.
         Refused { message, is_invalid: is_of_kubernetes(&gvk.group) }
     })
 }
 
-/// `Kind namespace/name`, as messages call an object.
+/// `Kind namespace/name`, for use in messages.
 pub fn name_of(object: &Value) -> String {
     let kind = object["kind"].as_str().unwrap_or("object");
     let name = object["metadata"]["name"].as_str().unwrap_or("without a name");
@@ -340,7 +342,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_admission_forbids_is_wrong_with_the_object_and_what_the_user_may_not_do_is_not() {
+    fn admission_errors_are_invalid_but_rbac_errors_are_not() {
         let violates = "pods \"web\" is forbidden: violates PodSecurity \"restricted:latest\": host namespaces";
         let may_not = "pods is forbidden: User \"jane\" cannot create resource \"pods\" in API group \"\"";
         for (code, message, expected) in
@@ -351,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_comes_of_an_object_carries_the_run() {
+    fn templates_get_the_run_label() {
         let mut object = json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
             "template": {"metadata": {"labels": {"app": "db"}}, "spec": {}},
             "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
@@ -370,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_that_pass_by_themselves_are_waited_for() {
+    fn transient_refusals_are_retried() {
         let of = |account: &str| {
             format!(
                 "pods \"a\" is forbidden: error looking up service account n/{account}: serviceaccount \"{account}\" not found"

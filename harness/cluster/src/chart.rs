@@ -1,4 +1,4 @@
-//! Charts of Helm, as `helm install` applies them: rendered by Helm itself, each object with its template.
+//! Renders Helm charts with `helm template` into what `helm install` would apply, recording each object's template.
 
 use crate::host::pypi;
 use crate::render::{self, Rendered, Renderer};
@@ -13,10 +13,10 @@ use tokio::process::Command;
 /// The file that makes a folder a chart.
 pub const CHART: &str = "Chart.yaml";
 
-/// Where Helm says when an object is applied, if not with all others.
+/// The annotation that marks an object as a Helm hook.
 const HOOK: &str = "helm.sh/hook";
 
-/// Hooks of an installation. Those of upgrades, rollbacks, deletions and tests are no part of what is deployed.
+/// Install hooks. Upgrade, rollback, delete and test hooks are not part of the deployment.
 const INSTALLED: [&str; 3] = ["pre-install", "post-install", "crd-install"];
 
 /// A rendered chart.
@@ -36,7 +36,7 @@ impl Chart {
     }
 }
 
-/// What a template came to.
+/// The rendered output of one template.
 #[derive(Debug, PartialEq)]
 pub struct Document {
     /// The template's file, relative to the chart.
@@ -50,11 +50,11 @@ pub fn is_chart(path: &Path) -> bool {
     path.join(CHART).is_file() || (path.extension().is_some_and(|extension| extension == "tgz") && path.is_file())
 }
 
-/// Renders a chart with files of values, the later of which win. The release has the chart's name, and the namespace `default` where
-/// none is given.
+/// Renders a chart with values files; later files take precedence. The release is named after the chart, and the
+/// namespace defaults to `default`.
 ///
 /// # Errors
-/// Helm is not there, or it says why the chart does not render.
+/// Helm is not installed, or the chart does not render.
 pub async fn render(chart: &Path, values: &[PathBuf], namespace: Option<&str>) -> Result<Chart, Error> {
     let shown = chart.display().to_string();
     let by = render::find_helm().await.map_err(|why| {
@@ -80,15 +80,15 @@ async fn helm(arguments: &[&str], chart: &Path, values: &[PathBuf]) -> Result<St
     let chart = std::path::absolute(chart).with_context(|| format!("cannot find {}", chart.display()))?;
     let output = command.arg(&chart).kill_on_drop(true).output().await.with_context(|| "cannot run helm")?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        let said =
-            said.trim().trim_start_matches("Error: ").replace("\n\nUse --debug flag to render out invalid YAML", "");
-        return Err(Error::input(format!("{} does not render: {said}", chart.display())));
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let stderr =
+            stderr.trim().trim_start_matches("Error: ").replace("\n\nUse --debug flag to render out invalid YAML", "");
+        return Err(Error::input(format!("{} does not render: {stderr}", chart.display())));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// What is installed of the rendered text, in which `# Source: CHART/FILE` stands above what each template came to.
+/// The installed documents in the rendered text, where `# Source: CHART/FILE` precedes each template's output.
 fn documents(chart: &str, text: &str) -> Result<Vec<Document>, Error> {
     let mut documents: Vec<Document> = Vec::new();
     let mut template = PathBuf::new();
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_installed_is_known_with_its_template() {
+    fn installed_objects_record_their_template() {
         let text = r#"---
 # Source: shop/crds/both.yaml
 {apiVersion: v1, kind: ConfigMap, metadata: {name: one}}

@@ -1,7 +1,7 @@
-//! What lies on a claim: a pod of ours mounts it, does one thing there and is gone, since most claims are mounted on one
-//! node at a time and the next one to mount it is the system.
+//! Accesses files on a PersistentVolumeClaim through a short-lived harness pod. The pod is deleted after one command,
+//! since most claims can be mounted on only one node at a time and the system needs the claim next.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::exec::{self, ContainerRef};
 use crate::{agent_pod, apply, ready};
 use gauntlet_core::Error;
@@ -15,46 +15,46 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Where our pod mounts the claim.
+/// Where the harness pod mounts the claim.
 pub const MOUNT: &str = "/backup";
 
-/// Words of `agent dataset` that change nothing.
-const ASK: [&str; 2] = ["files", "digest"];
+/// The read-only subcommands of `agent dataset`.
+const READ_ONLY: [&str; 2] = ["files", "digest"];
 
-/// Others may have to leave the claim first.
+/// Other pods may have to unmount the claim first.
 const RUNS_WITHIN: Duration = Duration::from_secs(120);
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// A claim, and how a pod of ours gets at it. Enough for another process to do so too.
+/// A claim, with everything that any process needs to mount it in a harness pod.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     pub namespace: String,
     pub claim: String,
     /// The image of the agent.
     pub image: String,
-    /// The run whose label the pod bears.
+    /// The run label of the pod.
     pub run: String,
-    /// Whom the pod runs as: `securityContext` of the pods that write there.
+    /// The `securityContext` of the pods that write to the claim, so that the harness pod runs as the same user.
     pub security: Value,
 }
 
 impl Claim {
-    /// Lets `agent dataset` do something on the claim, which is at [`MOUNT`]; what it printed.
+    /// Runs `agent dataset` with these arguments on the claim, mounted at [`MOUNT`], and returns its stdout.
     ///
     /// # Errors
-    /// The pod does not run, or what it was to do did not work.
-    pub async fn keep(&self, access: &Access, words: &[&str]) -> Result<String, Error> {
+    /// The pod does not start, or the command failed.
+    pub async fn keep(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
         let name = format!("gauntlet-looker-{:08x}", rand::random::<u32>());
-        let doing = || format!("cannot look at the claim {}/{}", self.namespace, self.claim);
+        let doing = || format!("cannot access the claim {}/{}", self.namespace, self.claim);
         apply::apply(access, &self.run, vec![self.pod(&name)]).await.map_err(|t| t.doing(doing()))?;
-        let told = self.tell(access, &name, words).await;
+        let output = self.run_dataset(access, &name, arguments).await;
         self.remove(access, &name).await?;
-        told.map_err(|trouble| trouble.doing(doing()))
+        output.map_err(|error| error.doing(doing()))
     }
 
-    async fn tell(&self, access: &Access, name: &str, words: &[&str]) -> Result<String, Error> {
+    async fn run_dataset(&self, access: &Access, name: &str, arguments: &[&str]) -> Result<String, Error> {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
         let runs = await_condition(api.clone(), name, |pod: Option<&Pod>| pod.is_some_and(ready::is_ready));
         if tokio::time::timeout(RUNS_WITHIN, runs).await.is_err() {
@@ -63,9 +63,9 @@ impl Claim {
             return Err(Error::harness(format!("{name} does not run: {why}")));
         }
         let place = ContainerRef { namespace: &self.namespace, pod: name, container: "agent" };
-        let command: Vec<&str> = ["/gauntlet", "agent", "dataset"].iter().chain(words).copied().collect();
-        let only_asks = words.first().is_some_and(|word| ASK.contains(word));
-        let output = match only_asks {
+        let command: Vec<&str> = ["/gauntlet", "agent", "dataset"].iter().chain(arguments).copied().collect();
+        let is_read_only = arguments.first().is_some_and(|word| READ_ONLY.contains(word));
+        let output = match is_read_only {
             true => exec::ask(access, place, &command, ANSWERS_WITHIN).await?,
             false => exec::exec(access, place, &command, ANSWERS_WITHIN).await?,
         };
@@ -73,8 +73,8 @@ impl Claim {
             return Ok(output.stdout);
         }
         Err(Error::harness(format!(
-            "`agent dataset {}` ended with {}: {}",
-            words.join(" "),
+            "`agent dataset {}` exited with {}: {}",
+            arguments.join(" "),
             output.code,
             output.stderr.trim()
         )))
@@ -86,7 +86,7 @@ impl Claim {
         let Some(pod) = api.get_opt(name).await.with_context(doing)? else { return Ok(()) };
         api.delete(name, &DeleteParams::default())
             .await
-            .map_err(|error| Error::harness(format!("{}: {}", doing(), said(&error))))?;
+            .map_err(|error| Error::harness(format!("{}: {}", doing(), error_message(&error))))?;
         let uid = pod.uid().unwrap_or_default();
         match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
             Ok(gone) => gone.map(drop).with_context(doing),

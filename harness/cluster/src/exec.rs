@@ -1,6 +1,6 @@
-//! Commands in pods, and what containers have said.
+//! Runs commands in pods and reads container logs.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::retry::{self, Interrupted};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -11,12 +11,12 @@ use kube::api::{AttachParams, LogParams};
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
 
-/// What a command in a pod came to.
+/// The output and exit code of a command in a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Output {
     pub stdout: String,
     pub stderr: String,
-    /// 0 for success; -1 when the cluster did not say how it failed.
+    /// 0 for success; -1 if the cluster reported a failure without an exit code.
     pub code: i32,
 }
 
@@ -40,10 +40,10 @@ impl std::fmt::Display for ContainerRef<'_> {
     }
 }
 
-/// Runs a command to its end, once. A command that fails is an [`Output`], not an error.
+/// Runs a command once, to completion. A command that fails is an [`Output`], not an error.
 ///
 /// # Errors
-/// The command could not be run, its stream broke so that nobody knows its end, or it did not end before the deadline.
+/// The command could not be run, its stream closed without an exit status, or it timed out.
 pub async fn exec(
     access: &Access,
     place: ContainerRef<'_>,
@@ -54,7 +54,7 @@ pub async fn exec(
     within(deadline, place, command, once).await
 }
 
-/// Runs a command that only asks for something. Where its stream breaks it is run again, a few times before the deadline.
+/// Runs a read-only command. If its stream breaks, it is retried a few times within the deadline.
 ///
 /// # Errors
 /// As [`exec`].
@@ -84,7 +84,7 @@ async fn within(
     }
 }
 
-/// The command as errors name it: they do not repeat whole scripts.
+/// The command's first line, so that errors do not repeat whole scripts.
 fn first_line(command: &[&str]) -> String {
     let command = command.join(" ");
     command.split_once('\n').map_or_else(|| command.clone(), |(first, _)| format!("{} …", first.trim_end()))
@@ -116,7 +116,7 @@ async fn run(access: &Access, place: ContainerRef<'_>, command: &[&str]) -> Resu
         None => None,
     };
     let status =
-        status.ok_or_else(|| Interrupted::StreamBroke("the stream broke before its end was told".to_owned()))?;
+        status.ok_or_else(|| Interrupted::StreamBroke("the stream closed without an exit status".to_owned()))?;
     Ok(Output {
         stdout: String::from_utf8_lossy(&stdout).into_owned(),
         stderr: String::from_utf8_lossy(&stderr).into_owned(),
@@ -133,10 +133,10 @@ fn exit_code(status: &Status) -> i32 {
     causes.filter(|cause| cause.reason.as_deref() == Some("ExitCode")).find_map(code).unwrap_or(-1)
 }
 
-/// The last lines that a container wrote, of its present or its previous instance.
+/// The last log lines of a container's current or previous instance.
 ///
 /// # Errors
-/// What the cluster said instead.
+/// The API's error message.
 pub async fn logs(
     access: &Access,
     place: ContainerRef<'_>,
@@ -146,18 +146,18 @@ pub async fn logs(
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
     let container = Some(place.container.to_owned());
     let parameters = LogParams { container, previous, tail_lines: lines, timestamps: true, ..LogParams::default() };
-    pods.logs(place.pod, &parameters).await.map_err(|error| said(&error))
+    pods.logs(place.pod, &parameters).await.map_err(|error| error_message(&error))
 }
 
-/// What a container that runs has written in the last seconds, by the clock of its node.
+/// A running container's log of the last `seconds`, by its node's clock.
 ///
 /// # Errors
-/// What the cluster said instead.
+/// The API's error message.
 pub async fn recent_log(access: &Access, place: ContainerRef<'_>, seconds: i64) -> Result<String, String> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
     let container = Some(place.container.to_owned());
     let parameters = LogParams { container, since_seconds: Some(seconds), ..LogParams::default() };
-    pods.logs(place.pod, &parameters).await.map_err(|error| said(&error))
+    pods.logs(place.pod, &parameters).await.map_err(|error| error_message(&error))
 }
 
 #[cfg(test)]

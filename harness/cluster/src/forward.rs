@@ -1,5 +1,5 @@
-//! Questions over HTTP to a port of a pod. The pod's node forwards them from inside the pod, so no policy stands in their
-//! way, and the pod needs no program for them.
+//! HTTP requests to a pod's port through port forwarding. The node connects from inside the pod, so no NetworkPolicy
+//! applies and the pod needs no HTTP client.
 
 use crate::access::Access;
 use crate::retry::{self, Interrupted};
@@ -30,23 +30,23 @@ impl fmt::Display for Port<'_> {
     }
 }
 
-/// What a server answered.
+/// An HTTP response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     pub status: u16,
     pub body: String,
 }
 
-/// Gets what is at a path, which begins with a slash. Where the stream breaks it is asked again, a few times before the
-/// deadline.
+/// Sends a GET request for `path`, which begins with a slash. If the stream breaks, it is retried a few times within
+/// the deadline.
 ///
 /// # Errors
 /// Nothing listens there, or there was no answer before the deadline.
 pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Answer, Error> {
-    ask(access, port, Question { path, header: None, wants_body: true }, deadline).await
+    ask(access, port, GetRequest { path, header: None, wants_body: true }, deadline).await
 }
 
-/// The status with which a request for a path is answered that has this header. What follows is not awaited: it may have no end.
+/// The status code of a GET request with an optional header. The body is not read, since it may never end.
 ///
 /// # Errors
 /// As [`get`].
@@ -57,20 +57,20 @@ pub async fn status(
     header: Option<(&str, &str)>,
     deadline: Duration,
 ) -> Result<u16, Error> {
-    let answer = ask(access, port, Question { path, header, wants_body: false }, deadline).await?;
+    let answer = ask(access, port, GetRequest { path, header, wants_body: false }, deadline).await?;
     Ok(answer.status)
 }
 
-/// What is asked for.
+/// The parameters of a GET request.
 #[derive(Debug, Clone, Copy)]
-struct Question<'a> {
+struct GetRequest<'a> {
     path: &'a str,
-    /// A header besides those that every request has, and its value.
+    /// An extra header and its value.
     header: Option<(&'a str, &'a str)>,
     wants_body: bool,
 }
 
-async fn ask(access: &Access, port: Port<'_>, question: Question<'_>, deadline: Duration) -> Result<Answer, Error> {
+async fn ask(access: &Access, port: Port<'_>, question: GetRequest<'_>, deadline: Duration) -> Result<Answer, Error> {
     let path = question.path;
     let asking = retry::over_broken_streams(&access.retry_stats, || once(access, port, question));
     let asked = tokio::time::timeout(deadline, asking).await;
@@ -79,10 +79,10 @@ async fn ask(access: &Access, port: Port<'_>, question: Question<'_>, deadline: 
     asked.with_context(|| format!("cannot get {path} from {port}"))
 }
 
-/// Opens a connection to a port of a pod. The future is for what the node says where the port cannot be reached.
+/// Opens a connection to a pod's port. The future yields the node's error if the port cannot be reached.
 ///
 /// # Errors
-/// Why nothing is forwarded.
+/// Port forwarding could not be set up.
 pub(crate) async fn connect(
     access: &Access,
     port: Port<'_>,
@@ -96,7 +96,7 @@ pub(crate) async fn connect(
     Ok((stream, refusal))
 }
 
-async fn once(access: &Access, port: Port<'_>, question: Question<'_>) -> Result<Answer, Interrupted> {
+async fn once(access: &Access, port: Port<'_>, question: GetRequest<'_>) -> Result<Answer, Interrupted> {
     let (stream, refusal) = connect(access, port).await?;
     tokio::select! {
         biased;
@@ -107,7 +107,7 @@ async fn once(access: &Access, port: Port<'_>, question: Question<'_>) -> Result
 
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    question: Question<'_>,
+    question: GetRequest<'_>,
 ) -> Result<Answer, Box<dyn std::error::Error + Send + Sync>> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     let request = Request::get(question.path).header(header::HOST, "localhost");
@@ -134,8 +134,8 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     async fn answered_with(bytes: &str) -> Result<Answer, String> {
-        let (ours, mut server) = tokio::io::duplex(4096);
-        let question = Question { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
+        let (client, mut server) = tokio::io::duplex(4096);
+        let question = GetRequest { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
         let serving = async {
             let mut asked = vec![0; 1024];
             let length = server.read(&mut asked).await.unwrap();
@@ -143,7 +143,7 @@ mod tests {
             drop(server);
             String::from_utf8_lossy(&asked[..length]).into_owned()
         };
-        let (answer, asked) = tokio::join!(exchange(ours, question), serving);
+        let (answer, asked) = tokio::join!(exchange(client, question), serving);
         assert!(
             asked.starts_with("GET /varz?a=1 HTTP/1.1\r\n") && asked.contains("authorization: Bearer t"),
             "{asked}"
@@ -154,10 +154,10 @@ mod tests {
     #[tokio::test]
     async fn an_answer_is_whole_or_an_error() {
         let answer = |status, body: &str| Answer { status, body: body.to_owned() };
-        let told = answered_with("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok").await;
-        assert_eq!(told, Ok(answer(200, "ok")));
-        let told = answered_with("HTTP/1.1 503 Service Unavailable\r\n\r\nJetStream is off").await;
-        assert_eq!(told, Ok(answer(503, "JetStream is off")));
+        let response = answered_with("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok").await;
+        assert_eq!(response, Ok(answer(200, "ok")));
+        let response = answered_with("HTTP/1.1 503 Service Unavailable\r\n\r\nJetStream is off").await;
+        assert_eq!(response, Ok(answer(503, "JetStream is off")));
         for broken in ["", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nok"] {
             assert!(answered_with(broken).await.is_err(), "{broken:?}");
         }
@@ -165,14 +165,14 @@ mod tests {
 
     #[tokio::test]
     async fn a_status_is_there_before_the_end_of_the_answer() {
-        let (ours, mut server) = tokio::io::duplex(4096);
-        let question = Question { path: "/events", header: None, wants_body: false };
+        let (client, mut server) = tokio::io::duplex(4096);
+        let question = GetRequest { path: "/events", header: None, wants_body: false };
         let serving = async {
             let mut asked = [0; 1024];
             assert!(server.read(&mut asked).await.unwrap() > 0);
             server.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n").await.unwrap();
         };
-        let (answer, ()) = tokio::join!(exchange(ours, question), serving);
+        let (answer, ()) = tokio::join!(exchange(client, question), serving);
         assert_eq!(answer.unwrap().status, 200);
     }
 }

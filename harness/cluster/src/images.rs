@@ -1,10 +1,10 @@
-//! What runs under the names of a system's images, where a cluster pulls images.
+//! Replaces a system's images with what runs in their place.
 //!
-//! The embedded cluster knows stand-ins by the names of the images that they stand for. A cluster that pulls needs the
-//! agent's image in their place, and is told to run the stand-in.
+//! The embedded cluster finds stand-ins by the names of the images that they replace. A cluster that pulls images needs
+//! the agent's image instead, with a command that runs the stand-in.
 //!
-//! Of a listener nothing is known but its ports, so what its pods ask of the real program goes: its command, and probes
-//! and hooks that a program of the image would answer. Where its work is to end, it ends at once.
+//! A listener knows only its ports, so anything that needs the real program is removed: the command, and probes and
+//! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
@@ -17,13 +17,13 @@ use std::net::IpAddr;
 /// The image of the agent itself.
 pub const AGENT_IMAGE: &str = "gauntlet/agent:latest";
 
-/// Where this program is in containers that run it.
+/// The path of this program in containers that run it.
 pub const PROGRAM: &str = "/gauntlet";
 
-/// Tells a listener to end at once.
+/// The flag that makes a listener exit immediately.
 pub(crate) const ENDS: &str = "--ends";
 
-/// Tells a listener to migrate the database before it ends.
+/// The flag that makes a listener migrate the database before it exits.
 const MIGRATES: &str = "--migrates";
 
 /// The objects with every image of the contract replaced by what runs in its place.
@@ -32,7 +32,7 @@ pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) ->
     objects
 }
 
-/// The objects as a cluster can run them that knows stand-ins by the names of the images: listeners are told their ports.
+/// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
 pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     each_container(&mut objects, |container, place| {
         if let Some(Image { runs: ImageSource::Listener(ports), jobs, .. }) = image(container, images) {
@@ -42,15 +42,15 @@ pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     objects
 }
 
-/// A container among those of its pod.
+/// A container's context within its pod.
 struct Place<'a> {
-    /// Its work is to end.
+    /// The container runs to completion.
     ends: bool,
     /// Ports that the manifests name for it.
     named: Option<&'a BTreeSet<u16>>,
-    /// How long its pod has to end.
+    /// The pod's termination grace period.
     killed_after_seconds: u64,
-    /// Ports that listeners of the pod answer on: all of its containers have one address.
+    /// Ports already used by the pod's listeners: all its containers share one address.
     taken: &'a mut BTreeSet<u16>,
 }
 
@@ -65,11 +65,11 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Plac
         let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
         let mut taken = BTreeSet::new();
         let killed_after_seconds = spec["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
-        // Those that do the work have their ports before sidecars.
+        // Main containers get their ports before sidecars.
         for list in CONTAINERS.into_iter().rev() {
             let containers = spec.get_mut(list).and_then(Value::as_array_mut);
             for container in containers.into_iter().flatten() {
-                // Sidecars run for as long as the others of their pod, also in jobs: these begin once it runs.
+                // Sidecars run as long as the pod's other containers, also in Jobs; those start once the sidecar runs.
                 let is_sidecar = list == INIT && container["restartPolicy"] == "Always";
                 let ends = !is_sidecar && (is_job || list == INIT);
                 let id: ContainerId = [kind.clone(), namespace.clone(), name.clone(), text(&container["name"], "")];
@@ -91,7 +91,7 @@ const CONTAINERS: [&str; 2] = [INIT, "containers"];
 
 const INIT: &str = "initContainers";
 
-/// Where an object has the specification of its pods, as a JSON pointer. `None` of kinds without pods.
+/// The JSON pointer to an object's pod spec. `None` for kinds without pods.
 pub fn pod_spec_path(object: &Value) -> Option<&'static str> {
     match object["kind"].as_str()? {
         "Pod" => Some("/spec"),
@@ -101,7 +101,7 @@ pub fn pod_spec_path(object: &Value) -> Option<&'static str> {
     }
 }
 
-/// What the contract says of a container's image.
+/// The contract's entry for a container's image.
 fn image<'a>(container: &Value, images: &'a [Image]) -> Option<&'a Image> {
     let name = without_tag(container["image"].as_str().unwrap_or_default());
     images.iter().find(|image| pattern::matches(&image.name.value, name))
@@ -112,29 +112,29 @@ pub fn listener(ports: &[u16]) -> Vec<String> {
     ["agent", "listener"].into_iter().map(str::to_owned).chain(ports.iter().map(u16::to_string)).collect()
 }
 
-/// Whether a container is a listener: it answers on the ports that it was told and on no others.
+/// Whether a container is a listener, which responds only on its configured ports.
 pub fn is_listener(container: &Value) -> bool {
-    told_ports(container).is_some()
+    listener_arguments(container).is_some()
 }
 
-/// Whether a container is a listener that was told to answer on that port.
+/// Whether a container is a listener configured for that port.
 pub fn listens_on(container: &Value, port: u16) -> bool {
-    told_ports(container).is_some_and(|ports| ports.contains(&port.to_string().as_str()))
+    listener_arguments(container).is_some_and(|ports| ports.contains(&port.to_string().as_str()))
 }
 
-/// What a listener was told: its ports, and options. `None` of other containers.
-fn told_ports(container: &Value) -> Option<Vec<&str>> {
+/// A listener's arguments: ports and options. `None` for other containers.
+fn listener_arguments(container: &Value) -> Option<Vec<&str>> {
     let words = container["command"].as_array().into_iter().flatten();
     let command: Vec<&str> = words.filter_map(Value::as_str).collect();
     match command[..] {
-        [PROGRAM, "agent", "listener", ref told @ ..] => Some(told.to_vec()),
+        [PROGRAM, "agent", "listener", ref arguments @ ..] => Some(arguments.to_vec()),
         _ => None,
     }
 }
 
 /// Whether a container is a listener that migrates a database.
 pub fn migrates(container: &Value) -> bool {
-    told_ports(container).is_some_and(|told| told.contains(&MIGRATES))
+    listener_arguments(container).is_some_and(|arguments| arguments.contains(&MIGRATES))
 }
 
 /// The arguments of a listener that takes part in the work of its system.
@@ -171,7 +171,7 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], place: Place<'
         if container.get(probe).is_some_and(|probe| !probe["exec"].is_null()) {
             container.remove(probe);
         }
-        // It answers at the address of its pod, which need not be that of the node. Who else is asked stays as written.
+        // A listener binds its pod's address, which may differ from the node's. Probes of other hosts stay unchanged.
         let actions =
             container.get_mut(probe).and_then(Value::as_object_mut).into_iter().flat_map(|it| it.values_mut());
         for action in actions.filter_map(Value::as_object_mut) {
@@ -182,13 +182,13 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], place: Place<'
     }
 }
 
-/// Whether a host is the one who asks.
+/// Whether a host refers to the local machine.
 fn is_own(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback() || address.is_unspecified())
 }
 
-/// The seconds that a `preStop` hook waits before anything else: a stand-in keeps them. The API refuses an action that waits for longer
-/// than the pod has to end, while a command is killed then.
+/// The initial sleep of a `preStop` hook in seconds, which a stand-in keeps. It is capped, because the API rejects a
+/// sleep action longer than the grace period, whereas a command is just killed.
 fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
     let by_command = || Some(lint::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
     hook["sleep"]["seconds"].as_u64().or_else(by_command)
@@ -213,7 +213,7 @@ fn replace(container: &mut Value, images: &[Image], agent_image: &str, place: Pl
     }
 }
 
-/// The agent's image may be on the nodes and nowhere else.
+/// Sets the agent's image, which may exist only on the nodes.
 fn run_agent(container: &mut Value, agent_image: &str) {
     container["image"] = agent_image.into();
     container["imagePullPolicy"] = "IfNotPresent".into();
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_is_this_program_told_which_service_to_be() {
+    fn a_stand_in_runs_this_program_with_the_service_name() {
         let container = container("cordum-api-gateway:v2");
         assert_eq!(container["image"], "example.com/agent:1");
         assert_eq!(container["command"], json!(["/gauntlet", "standin", "gateway"]));
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_is_told_its_part_in_jobs_and_ends_without_it() {
+    fn a_listener_gets_its_job_role_unless_it_runs_to_completion() {
         let images = "[{name: worker, runs: {listener: [8081]}, jobs: {do: DATABASE_URL}}]";
         let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
         let of =
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_migrates_where_its_work_is_to_end_and_accepts_jobs_where_it_stays() {
+    fn an_image_migrates_as_init_container_and_accepts_jobs_otherwise() {
         let images = "[{name: api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, migrate: ADMIN_URL}}]";
         let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
         let spec = json!({"initContainers": [{"image": "api:1"}], "containers": [{"image": "api:1"}]});
@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_is_told_its_ports_and_ends_where_its_work_would() {
+    fn a_listener_gets_its_ports_and_exits_in_jobs_and_init_containers() {
         let pods = listening_containers();
         let stays = json!(["/gauntlet", "agent", "listener", "80", "443"]);
         let ends = json!(["/gauntlet", "agent", "listener", "80", "443", "--ends"]);
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_the_real_program_could_answer_is_not_asked_of_a_listener() {
+    fn a_listener_drops_arguments_and_exec_probes() {
         let container = &listening_containers()[0]["containers"][0];
         assert_eq!(container["image"], "cordum-dashboard:v2");
         assert!(container.get("args").is_none() && container.get("readinessProbe").is_none(), "{container}");

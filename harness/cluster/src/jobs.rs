@@ -1,6 +1,6 @@
-//! Jobs by hand: made from a CronJob's template, as `kubectl create job --from` does, and run again.
+//! Creates Jobs from a CronJob's template, like `kubectl create job --from`, and reruns Jobs.
 
-use crate::access::{Access, RUN_LABEL, said};
+use crate::access::{Access, RUN_LABEL, error_message};
 use crate::view::Snapshot;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -17,16 +17,16 @@ use std::time::Duration;
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
 /// # Errors
-/// What the API said; `None` when there is no such CronJob.
+/// An API request failed. A missing CronJob is `Ok(None)`.
 pub async fn cron_job(access: &Access, namespace: &str, name: &str) -> Result<Option<CronJob>, Error> {
     let api: Api<CronJob> = Api::namespaced(access.client.clone(), namespace);
-    api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get CronJob {name}: {}", said(&e))))
+    api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get CronJob {name}: {}", error_message(&e))))
 }
 
-/// A Job from the template of a CronJob, with further variables in its containers.
+/// A Job from a CronJob's template, with extra environment variables in its containers.
 ///
-/// It stays when it has ended, so that its result and its log can be read: it has no `ttlSecondsAfterFinished`, and a CronJob that keeps
-/// no history owns it without being its controller.
+/// The Job is kept after it finishes, so that its result and log can be read: it has no `ttlSecondsAfterFinished`, and
+/// a CronJob that keeps no history owns it without being its controller.
 pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<String, String>) -> Value {
     let template = json!(cron_job.spec.job_template);
     let mut labels = template["metadata"]["labels"].clone();
@@ -60,7 +60,7 @@ pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<S
 /// Creates a Job.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn create(access: &Access, namespace: &str, job: Value) -> Result<(), Error> {
     match create_in(access, namespace, job).await? {
         true => Ok(()),
@@ -68,24 +68,27 @@ pub async fn create(access: &Access, namespace: &str, job: Value) -> Result<(), 
     }
 }
 
-/// Returns whether there is such a namespace.
+/// Creates a Job. Returns whether the namespace exists.
 async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool, Error> {
-    let job: Job = serde_json::from_value(job).with_context(|| "a job could not be made")?;
+    let job: Job = serde_json::from_value(job).with_context(|| "cannot build the Job")?;
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     match api.create(&PostParams::default(), &job).await {
         Ok(_) => Ok(true),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-        Err(error) => Err(Error::harness(format!("cannot create the job {}: {}", job.name_any(), said(&error)))),
+        Err(error) => {
+            Err(Error::harness(format!("cannot create the job {}: {}", job.name_any(), error_message(&error))))
+        }
     }
 }
 
-/// A Job as it was before it ran: without what the cluster added. `None` when there is none of that name.
+/// A Job without the fields that the cluster added, ready to be created again. `None` if it does not exist.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn rerunnable(access: &Access, namespace: &str, name: &str) -> Result<Option<Value>, Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let job = api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", said(&e))))?;
+    let job =
+        api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", error_message(&e))))?;
     Ok(job.map(|job| anew(&json!(job))))
 }
 
@@ -107,7 +110,7 @@ fn anew(job: &Value) -> Value {
 /// Deletes a Job with its pods.
 ///
 /// # Errors
-/// What the API said; a Job that is not there is deleted.
+/// An API request failed. A missing Job is not an error.
 pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     let parameters =
@@ -115,23 +118,23 @@ pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), 
     match api.delete(name, &parameters).await {
         Ok(_) => Ok(()),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot delete the job {name}: {}", said(&error)))),
+        Err(error) => Err(Error::harness(format!("cannot delete the job {name}: {}", error_message(&error)))),
     }
 }
 
 /// Deletes the Job of that name, waits until it is gone, and creates this one in its place.
 ///
 /// # Errors
-/// What the API said, or the old one does not go.
+/// An API request failed, or the old Job was not deleted in time.
 pub async fn replace(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
     delete_and_wait(access, namespace, name).await?;
     create(access, namespace, job).await
 }
 
-/// As [`replace`], to heal a fault: where the namespace is gone, the deployment is gone with it, and nothing is done.
+/// Like [`replace`], for healing a fault: does nothing if the namespace, and with it the deployment, was deleted.
 ///
 /// # Errors
-/// As there.
+/// As [`replace`].
 pub async fn put_back(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
     delete_and_wait(access, namespace, name).await?;
     create_in(access, namespace, job).await.map(drop)
@@ -139,7 +142,8 @@ pub async fn put_back(access: &Access, namespace: &str, name: &str, job: Value) 
 
 async fn delete_and_wait(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let old = api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", said(&e))))?;
+    let old =
+        api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", error_message(&e))))?;
     delete(access, namespace, name).await?;
     if let Some(uid) = old.and_then(|job| job.uid()) {
         match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
@@ -150,20 +154,20 @@ async fn delete_and_wait(access: &Access, namespace: &str, name: &str) -> Result
     Ok(())
 }
 
-/// How a Job ended.
+/// The result of a finished Job.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ended {
     pub succeeded: bool,
     pub why: String,
-    /// When it started, and when its end was noted, as Kubernetes writes times.
+    /// The start and finish times, as Kubernetes timestamps.
     pub started: String,
     pub ended: String,
 }
 
-/// How a Job ended; what is known instead while it has not.
+/// The result of a Job, once it has finished.
 ///
 /// # Errors
-/// It has not ended.
+/// The Job has not finished; the error describes its current state.
 pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, String> {
     let is_it = |job: &&std::sync::Arc<Job>| job.name_any() == name && job.namespace().as_deref() == Some(namespace);
     let job = snapshot.jobs.iter().find(is_it).ok_or("it is not there")?;
@@ -242,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_to_run_again_has_nothing_of_its_first_life() {
+    fn a_rerunnable_job_has_no_generated_fields() {
         let old = json!({"metadata": {"name": "j", "namespace": "ns", "uid": "u", "labels": {"a": "b"}}, "spec": {
             "selector": {"matchLabels": {"controller-uid": "u"}},
             "template": {"metadata": {"labels": {"app": "j", "controller-uid": "u", "batch.kubernetes.io/job-name": "j"}}},

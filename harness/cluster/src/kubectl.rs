@@ -1,4 +1,4 @@
-//! Runs `kubectl` on the cluster of a run, as people do who follow a document: with the run's credentials, and without a shell.
+//! Runs documented `kubectl` commands against a run's cluster, with the run's credentials and without a shell.
 
 use crate::access::Access;
 use gauntlet_core::Error;
@@ -13,35 +13,35 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::process::Command;
 
-/// How many lines of what it said are told.
+/// How many lines of output are reported.
 const LINES: usize = 3;
 
-/// `kubectl` with the credentials of a run. What it remembers between two commands goes with this.
+/// `kubectl` with a run's credentials. Its cache is deleted when this is dropped.
 pub struct Kubectl {
     home: TempDir,
     /// The value of `KUBECONFIG`.
     files: OsString,
 }
 
-/// How a command ended.
+/// A command's exit code and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ended {
-    /// Nothing where it was stopped at the end of its time, or by a signal.
+    /// `None` if it timed out or was killed by a signal.
     pub exit_code: Option<i32>,
-    /// The last lines that it printed, errors among them.
-    pub said: String,
+    /// The last lines of stdout and stderr.
+    pub output_tail: String,
 }
 
 impl Kubectl {
     /// # Errors
-    /// There is no room for its files.
+    /// Its temporary files cannot be created.
     pub fn new(access: &Access) -> Result<Self, Error> {
-        let doing = || "cannot make a folder for kubectl".to_owned();
+        let doing = || "cannot create a folder for kubectl".to_owned();
         let home = tempfile::tempdir().with_context(doing)?;
         // Commands run in folders of their own.
         let mut files: Vec<PathBuf> = vec![std::path::absolute(&access.kubeconfig).with_context(doing)?];
         if let Some(context) = &access.context {
-            // Of several files the first decides which context is the current one.
+            // With several files, the first one sets the current context.
             let choice = home.path().join("context");
             let text = json!({"apiVersion": "v1", "kind": "Config", "current-context": context}).to_string();
             std::fs::write(&choice, text).with_context(doing)?;
@@ -50,18 +50,18 @@ impl Kubectl {
         Ok(Self { files: std::env::join_paths(files).with_context(doing)?, home })
     }
 
-    /// Runs a command in a folder, and stops it when `within` is over.
+    /// Runs a command in a folder, and kills it after `within`.
     ///
     /// # Errors
-    /// It cannot be started, since this machine has no `kubectl`.
+    /// The command cannot be started because `kubectl` is not installed.
     pub async fn run(&self, arguments: &[String], folder: &Path, within: Duration) -> Result<Ended, Error> {
         let doing = || "cannot run kubectl".to_owned();
-        // A file keeps what was said also of a command that has to be stopped.
+        // A file preserves the output even if the command is killed.
         let mut output = tempfile::tempfile_in(self.home.path()).with_context(doing)?;
         let (normal, errors) = (output.try_clone().with_context(doing)?, output.try_clone().with_context(doing)?);
         let mut command = Command::new("kubectl");
         command.args(arguments).current_dir(folder).env("KUBECONFIG", &self.files);
-        // Preferences of whoever starts the run change no command.
+        // The user's kuberc preferences must not change any command.
         command.env("KUBERC", "off").env("KUBECACHEDIR", self.home.path().join("cache"));
         command.stdin(Stdio::null()).stdout(normal).stderr(errors).kill_on_drop(true);
         let child = command.spawn().with_context(doing);
@@ -74,7 +74,7 @@ impl Kubectl {
                 None
             }
         };
-        Ok(Ended { exit_code, said: last_lines(&read(&mut output).with_context(doing)?) })
+        Ok(Ended { exit_code, output_tail: last_lines(&read(&mut output).with_context(doing)?) })
     }
 }
 
@@ -95,9 +95,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_lines_are_told_without_empty_ones() {
-        for (said, told) in [("", ""), ("a\n", "a"), ("a\nb\n\n  c\nd\n", "b; c; d")] {
-            assert_eq!(last_lines(said), told);
+    fn last_lines_skips_empty_lines() {
+        for (text, expected) in [("", ""), ("a\n", "a"), ("a\nb\n\n  c\nd\n", "b; c; d")] {
+            assert_eq!(last_lines(text), expected);
         }
     }
 }

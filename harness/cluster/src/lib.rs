@@ -1,34 +1,35 @@
-//! Clusters: where they come from, and the Kubernetes verbs that the harness needs.
+//! Cluster providers, and the Kubernetes operations that the harness needs.
 //!
-//! - [`provider`]: what gives us a cluster, and the capabilities over its nodes
-//! - [`access`]: a client and what we know of the cluster behind it
-//! - [`retry`]: requests that the API server did not serve at once
-//! - [`progress`]: who is told what is being waited for; [`poll`]: waiting for what cannot be watched
-//! - [`render`], [`chart`], [`order`], [`apply`]: from an overlay or a chart to objects in the cluster
-//! - [`images`]: what runs under the names of a system's images; [`agent_pod`]: pods of ours
-//! - [`ownership`]: what is ours on a cluster that has other users
-//! - [`prerequisites`], [`tls`]: what must exist before
+//! - [`provider`]: cluster providers and their capabilities
+//! - [`access`]: the API client and connection details
+//! - [`retry`]: retries of API requests
+//! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
+//! - [`render`], [`chart`], [`apply_order`], [`apply`]: from an overlay or a chart to objects in the cluster
+//! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
+//! - [`ownership`]: which objects belong to the run on a shared cluster
+//! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and whether it is what the contract promises
 //! - [`startup`]: why a deployment does not come up
-//! - [`timeline`]: what pods and event objects amount to, for the events of a run
-//! - [`namespaces`]: namespaces that are made where there are none
-//! - [`kubectl`]: commands as people type them
-//! - [`exec`]: commands in pods, and their logs; [`forward`]: questions to their ports
-//! - [`mutual_tls`]: clients with and without certificates, and whom a port serves
-//! - [`tokens`]: tokens that a deployment takes for those of its issuer, and others
+//! - [`timeline`]: run events derived from pods and Event objects
+//! - [`namespaces`]: creating missing namespaces
+//! - [`kubectl`]: running documented `kubectl` commands
+//! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
+//! - [`mutual_tls`]: testing which client certificates a port accepts
+//! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`probe`]: connections tried from inside pods
-//! - [`reviews`]: what somebody may do with the API
+//! - [`reviews`]: access reviews of API permissions
 //! - [`node_agent`]: capabilities that the Kubernetes API does not give, by an agent on every node
-//! - [`nodes`]: cordon, evict, drain; [`lost`]: nodes that are lost, with their pods and zones
-//! - [`traffic`]: faults of the traffic between some parties
-//! - [`jobs`], [`volumes`], [`claims`]: jobs by hand; claims and replicas of StatefulSets; what lies on a claim
-//! - [`ranges`]: what our own containers may ask for
+//! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
+//! - [`traffic`]: network faults between parties
+//! - [`jobs`], [`volumes`], [`claims`]: manual Jobs; claims and replicas of StatefulSets; files on a claim
+//! - [`limit_range`]: fitting harness containers to LimitRanges
 //! - [`host`]: programs that this machine must have
-//! - [`diagnostics`]: everything a person needs to find a cause, without any secret
+//! - [`diagnostics`]: redacted data for finding a cause
 
 pub mod access;
 pub mod agent_pod;
 pub mod apply;
+pub mod apply_order;
 pub mod chart;
 pub mod claims;
 pub mod diagnostics;
@@ -38,20 +39,19 @@ pub mod host;
 pub mod images;
 pub mod jobs;
 pub mod kubectl;
-pub mod lost;
+pub mod limit_range;
 pub mod mutual_tls;
+pub mod namespace_ownership;
 pub mod namespaces;
 pub mod node_agent;
+pub mod node_loss;
 pub mod nodes;
-pub mod order;
-pub mod ours;
 pub mod ownership;
 pub mod poll;
 pub mod prerequisites;
 pub mod probe;
 pub mod progress;
 pub mod provider;
-pub mod ranges;
 pub mod ready;
 pub mod render;
 pub mod retry;

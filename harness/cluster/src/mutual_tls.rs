@@ -1,5 +1,6 @@
-//! Clients of a port that is promised to serve mutual TLS: one that has the right certificate, and those that must be refused.
-//! Their connections are forwarded as in [`forward`], so the keys stay in this process and no policy stands in the way.
+//! Test clients for a port that must enforce mutual TLS: one with a valid certificate, and several that must be
+//! refused. They connect through port forwarding as in [`forward`], so the keys stay in this process and no
+//! NetworkPolicy applies.
 
 mod names;
 mod protocol;
@@ -29,55 +30,55 @@ use tokio_rustls::TlsConnector;
 /// Servers answer or refuse at once; those that wait for TLS to begin give up after a few seconds.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// What a client shows the server.
+/// The credentials that a client presents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Credentials {
-    /// It does not even speak TLS.
+    /// No TLS at all.
     PlainText,
     NoCertificate,
     /// A certificate that another authority signed.
     OtherAuthority,
-    /// The right certificate, but for its time, which is over.
+    /// The right certificate, but expired.
     Expired,
     RightCertificate,
 }
 
-/// What became of a client.
+/// The result of a connection attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
     Answered,
-    /// The connection ended without an answer: how.
+    /// The connection closed without a response, with this error.
     Refused(String),
-    /// The client did not accept the server's certificate: why.
+    /// The client rejected the server's certificate, for this reason.
     ServerNotTrusted(String),
-    /// The server's certificate lacks the name by which the client knows it, and nothing else is wrong with it.
+    /// The server's certificate does not cover the host name, but is otherwise valid.
     NameNotCovered {
-        /// What it has instead, as rustls writes it.
+        /// The certificate's names, as rustls formats them.
         presented: Vec<String>,
     },
     /// The connection stayed open, and no answer came.
     Silent,
 }
 
-/// What a client does at a port.
+/// The parameters of a connection attempt.
 #[derive(Debug, Clone, Copy)]
 pub struct Attempt<'a> {
     pub protocol: Protocol,
     pub credentials: Credentials,
-    /// The name by which the client knows the server.
+    /// The server's host name.
     pub host: &'a str,
-    /// Whether the server's certificate has to cover that name. Who signed it and its time always count.
+    /// Whether the server's certificate must cover that name. Its issuer and validity period are always verified.
     pub verifies_name: bool,
 }
 
-/// A certificate with those above it, and its key, in PEM.
+/// A certificate chain and its key, in PEM.
 #[derive(Clone, Copy)]
 pub struct Identity<'a> {
     pub certificate: &'a [u8],
     pub key: &'a [u8],
 }
 
-/// TLS as clients of one store speak it, with each of the [`Credentials`].
+/// TLS client configurations for one store, for each of the [`Credentials`].
 pub struct Clients {
     verifying_names: Configurations,
     any_name: Configurations,
@@ -91,8 +92,8 @@ struct Configurations {
 }
 
 impl Clients {
-    /// Those for whom the secret has a certificate, its key, and the authority of the server. One of them has an expired
-    /// certificate where this process signed that of the secret.
+    /// Builds clients from the Secret's certificate, key and CA. Includes a client with an expired certificate if this
+    /// process signed the Secret's certificate.
     ///
     /// # Errors
     /// The secret cannot be read, or lacks one of them.
@@ -110,10 +111,10 @@ impl Clients {
         Self::new(value(TlsKey::Authority), right, expired).with_context(doing)
     }
 
-    /// From the server's authority in PEM, and what clients have.
+    /// Builds clients from the server's CA in PEM and the client identities.
     ///
     /// # Errors
-    /// Something of it is no PEM, or no certificate with its key.
+    /// An input is not valid PEM, or a certificate and key cannot be used together.
     pub fn new(authority: &[u8], right: Identity<'_>, expired: Option<Identity<'_>>) -> Result<Self, Unusable> {
         let mut roots = RootCertStore::empty();
         for certificate in certificates(authority)? {
@@ -135,13 +136,13 @@ impl Clients {
         Ok(Self { verifying_names: configurations(verifier)?, any_name })
     }
 
-    /// Whether one of them has an expired certificate.
+    /// Whether there is a client with an expired certificate.
     pub fn have_expired(&self) -> bool {
         self.any_name.expired.is_some()
     }
 
-    /// Asks a server as such a client. A connection that breaks on its way looks like one that the server closed, so only
-    /// the second refusal counts.
+    /// Makes a connection attempt. A broken connection looks like one that the server closed, so a refusal is retried
+    /// once.
     ///
     /// # Errors
     /// The port could not be forwarded, or no client has such credentials.
@@ -163,7 +164,7 @@ impl Clients {
         }
     }
 
-    /// The same over a connection that stands. It waits for as long as the server keeps it open.
+    /// Makes the attempt over an existing connection. Waits for as long as the server keeps it open.
     ///
     /// # Errors
     /// No client has such credentials.
@@ -190,7 +191,7 @@ impl Clients {
     }
 }
 
-/// Why clients cannot be made.
+/// The error when clients cannot be built.
 pub type Unusable = Box<dyn std::error::Error + Send + Sync>;
 
 fn configuration(
@@ -206,7 +207,7 @@ fn configuration(
         }
         None => builder.with_no_client_auth(),
     };
-    // A session that is resumed shows no certificate.
+    // A resumed session presents no certificate.
     configuration.resumption = Resumption::disabled();
     Ok(Arc::new(configuration))
 }
@@ -217,7 +218,7 @@ fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error>
     if found.is_empty() { Err(pem::Error::NoItemsFound) } else { Ok(found) }
 }
 
-/// Begins TLS, and waits for an answer: with TLS 1.3 a client learns only then that its certificate was refused.
+/// Starts TLS and waits for a response: with TLS 1.3 a client learns only then that its certificate was refused.
 async fn encrypted(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
     attempt: Attempt<'_>,
@@ -285,15 +286,15 @@ mod tests {
 
     async fn reply(is_strict: bool, attempt: Attempt<'_>) -> Reply {
         let (clients, acceptor) = both(is_strict);
-        let (ours, theirs) = tokio::io::duplex(64 * 1024);
+        let (client_end, server_end) = tokio::io::duplex(64 * 1024);
         let serving = async {
-            let Ok(mut stream) = acceptor.accept(theirs).await else { return };
+            let Ok(mut stream) = acceptor.accept(server_end).await else { return };
             if line(&mut stream).await.is_ok() {
                 stream.write_all(b"-NOAUTH Authentication required.\r\n").await.unwrap();
                 stream.flush().await.unwrap();
             }
         };
-        tokio::join!(clients.converse(ours, attempt), serving).0.unwrap()
+        tokio::join!(clients.converse(client_end, attempt), serving).0.unwrap()
     }
 
     fn attempt(credentials: Credentials) -> Attempt<'static> {
@@ -311,7 +312,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn names_count_for_clients_that_look_at_them() {
+    async fn host_names_are_checked_only_when_requested() {
         let stranger = Attempt { host: "redis.bank.svc", ..attempt(RightCertificate) };
         let presented = vec!["DnsName(\"redis.shop.svc\")".to_owned()];
         assert_eq!(reply(true, stranger).await, Reply::NameNotCovered { presented });

@@ -1,4 +1,4 @@
-//! Namespaces that are made where there are none, for pods of ours in the place of others.
+//! Creates missing namespaces, for harness pods that stand in for other pods.
 
 use crate::access::Access;
 use crate::apply;
@@ -11,7 +11,7 @@ use kube::{Api, ResourceExt};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Everything in it has to end first.
+/// Timeout for deleting a namespace; all its pods have to terminate first.
 const GONE_WITHIN: Duration = Duration::from_secs(120);
 
 /// The object of a namespace.
@@ -19,10 +19,11 @@ pub fn object(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 }
 
-/// Makes it where there is none; whether it did. One that is being deleted is awaited, and made again.
+/// Creates the namespace if it is missing, and returns whether it did. A terminating namespace is awaited and
+/// recreated.
 ///
 /// # Errors
-/// What the API said, or it is not gone after two minutes.
+/// An API request failed, or the namespace is still terminating after two minutes.
 pub async fn ensure(access: &Access, run: &str, name: &str) -> Result<bool, Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let there = api.get_opt(name).await.with_context(|| format!("cannot look for namespace {name}"))?;

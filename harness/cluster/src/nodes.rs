@@ -1,6 +1,6 @@
-//! Cordon, evict, drain and their undoing, as `kubectl` does them; and signs of life.
+//! Cordon, uncordon, evict and drain, as `kubectl` does them; and node heartbeats.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::ownership;
 use crate::progress::{Progress, Waiting};
 use crate::ready::is_finished;
@@ -16,49 +16,57 @@ use kube::{Resource, ResourceExt};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long after a refused eviction it is tried again, at the latest; any change of the budgets tries at once.
+/// The longest delay before a refused eviction is retried; any change to the budgets triggers a retry at once.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn cordon(access: &Access, node: &str) -> Result<(), Error> {
     let nodes: Api<Node> = Api::all(access.client.clone());
-    nodes.cordon(node).await.map(drop).map_err(|e| Error::harness(format!("cannot cordon {node}: {}", said(&e))))
+    nodes
+        .cordon(node)
+        .await
+        .map(drop)
+        .map_err(|e| Error::harness(format!("cannot cordon {node}: {}", error_message(&e))))
 }
 
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn uncordon(access: &Access, node: &str) -> Result<(), Error> {
     let nodes: Api<Node> = Api::all(access.client.clone());
-    nodes.uncordon(node).await.map(drop).map_err(|e| Error::harness(format!("cannot uncordon {node}: {}", said(&e))))
+    nodes
+        .uncordon(node)
+        .await
+        .map(drop)
+        .map_err(|e| Error::harness(format!("cannot uncordon {node}: {}", error_message(&e))))
 }
 
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn is_cordoned(access: &Access, node: &str) -> Result<bool, Error> {
     let nodes: Api<Node> = Api::all(access.client.clone());
     let node = nodes.get(node).await.with_context(|| format!("cannot get node {node}"))?;
     Ok(node.spec.and_then(|spec| spec.unschedulable).unwrap_or(false))
 }
 
-/// Whether the cluster calls a node ready.
+/// Whether the node's `Ready` condition is true.
 pub fn is_ready(snapshot: &Snapshot, node: &str) -> bool {
     let node = snapshot.nodes.iter().find(|other| other.name_any() == node);
     let conditions = node.iter().filter_map(|node| node.status.as_ref()?.conditions.as_ref()).flatten();
     conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }
 
-/// A node's last sign of life.
+/// A node's last lease renewal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Heartbeat {
     /// RFC 3339; empty when there never was one.
     pub renewed: String,
-    /// How often a node that is well gives one: a quarter of the time for which it is good, as kubelets do.
+    /// How often a healthy node renews its lease: a quarter of the lease duration, as kubelets do.
     pub due_every: Duration,
 }
 
 /// # Errors
-/// The node has no lease, or the API does not give it.
+/// The node has no lease, or the API request failed.
 pub async fn heartbeat(access: &Access, node: &str) -> Result<Heartbeat, Error> {
     let leases: Api<Lease> = Api::namespaced(access.client.clone(), "kube-node-lease");
     let lease = leases.get(node).await.with_context(|| format!("cannot get the lease of node {node}"))?;
@@ -68,7 +76,7 @@ pub async fn heartbeat(access: &Access, node: &str) -> Result<Heartbeat, Error> 
     Ok(Heartbeat { renewed, due_every: Duration::from_secs(good_for.into()) / 4 })
 }
 
-/// What came of one request to evict.
+/// The result of one eviction request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Eviction {
     Granted,
@@ -76,18 +84,18 @@ pub enum Eviction {
     Refused {
         why: String,
     },
-    /// The pod is not there any more.
+    /// The pod no longer exists.
     Gone,
-    /// 429 as well, but of a server that has too much to do: when it wants to be asked again.
+    /// 429 from an overloaded API server, with the delay before a retry.
     Busy {
         again: Duration,
     },
 }
 
-/// Asks once for the eviction of a pod.
+/// Requests the eviction of a pod once.
 ///
 /// # Errors
-/// Anything but the answers that an [`Eviction`] may have.
+/// Any response that is not an [`Eviction`].
 pub async fn evict(access: &Access, namespace: &str, pod: &str) -> Result<Eviction, Error> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), namespace);
     match pods.evict(pod, &EvictParams::default()).await {
@@ -106,22 +114,22 @@ pub async fn evict(access: &Access, namespace: &str, pod: &str) -> Result<Evicti
             Ok(Eviction::Busy { again: Duration::from_secs(asked.clamp(1, 10).into()) })
         }
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(Eviction::Gone),
-        Err(error) => Err(Error::harness(format!("cannot evict {namespace}/{pod}: {}", said(&error)))),
+        Err(error) => Err(Error::harness(format!("cannot evict {namespace}/{pod}: {}", error_message(&error)))),
     }
 }
 
-/// A server that has too much to do answers 429 as well; only a budget gives this cause (`policy/v1`,
+/// An overloaded API server also returns 429; only a disruption budget gives this cause (`policy/v1`,
 /// `DisruptionBudgetCause`).
 fn is_of_a_budget(status: &kube::core::Status) -> bool {
     let mut causes = status.details.iter().flat_map(|details| &details.causes);
     status.code == 429 && causes.any(|cause| cause.reason == "DisruptionBudget")
 }
 
-/// What became of a drain.
+/// The result of a drain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Emptied {
     Empty(Drained),
-    /// Not in its time: which pods are left, and what was said about them.
+    /// The drain timed out: the remaining pods, and why their eviction was refused.
     Late {
         left: String,
     },
@@ -140,7 +148,7 @@ pub struct Drained {
 /// pods stay, as with `kubectl drain --ignore-daemonsets`.
 ///
 /// # Errors
-/// The API gave no answer that says anything of the node.
+/// The API server failed or stayed overloaded, so the result says nothing about the node.
 pub async fn empty(
     access: &Access,
     view: &View,
@@ -175,17 +183,17 @@ pub async fn empty(
     };
     match tokio::time::timeout_at(until, work).await {
         Ok(Ok(())) => Ok(Emptied::Empty(drained)),
-        Ok(Err(trouble)) => Err(trouble),
+        Ok(Err(error)) => Err(error),
         Err(_) if busy.is_some() => Err(Error::harness(format!(
-            "the API server had no time to evict everything from {node} within {}",
+            "the API server was too busy to evict all pods from {node} within {}",
             HumanDuration(deadline)
         ))
-        .hint("run again when the cluster has less to do")),
+        .hint("run again when the cluster is under less load")),
         Err(_) => Ok(Emptied::Late { left: waiting.gave_up() }),
     }
 }
 
-/// Those of the pods that a drain of this node has to evict.
+/// The pods that a drain of this node has to evict.
 pub fn left_on(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
     let here = |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
     let of_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
@@ -193,43 +201,43 @@ pub fn left_on(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<P
     pods.iter().filter(here).filter(|pod| !stays(pod)).cloned().collect()
 }
 
-/// Stands on what a kubelet shows of its static pods, which no eviction ends (kubectl's drain, `mirrorPodFilter`).
+/// The annotation on mirror pods, which eviction cannot terminate (kubectl's drain, `mirrorPodFilter`).
 const MIRROR: &str = "kubernetes.io/config.mirror";
 
-/// Makes sure that nobody else loses for good what runs on a node (`kubectl drain` wants `--force` for that).
+/// Checks that a drain would not permanently delete other users' pods (`kubectl drain` requires `--force` for that).
 ///
 /// # Errors
-/// Pods of others that no controller makes anew.
+/// Other users' pods on the node have no controller to recreate them.
 pub async fn check_drainable(access: &Access, view: &View, node: &str) -> Result<(), Error> {
     if !access.is_shared {
         return Ok(());
     }
     view.complete().await;
-    check_brought_back(&left_on(&view.snapshot().pods, node), node)
+    check_recreatable(&left_on(&view.snapshot().pods, node), node)
 }
 
-fn check_brought_back(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
+fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
     let is_controlled = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.controller == Some(true));
-    let is_ours = |pod: &Pod| ownership::run_of(pod).is_some();
-    let lost = pods.iter().filter(|pod| !is_controlled(pod) && !is_ours(pod));
+    let is_harness_pod = |pod: &Pod| ownership::run_of(pod).is_some();
+    let lost = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
     let lost: Vec<String> =
         lost.map(|pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any())).collect();
     if lost.is_empty() {
         return Ok(());
     }
-    Err(Error::harness(format!("node {node} is not drained, since nothing would bring back {}", lost.join(", ")))
+    Err(Error::harness(format!("refusing to drain node {node}: no controller would recreate {}", lost.join(", ")))
         .hint("move these pods, or give them a controller"))
 }
 
-/// What kept pods from being evicted at once.
+/// Why pods were not evicted at once.
 #[derive(Default)]
 struct Refusals {
     by_budgets: Vec<String>,
-    /// When a server that has too much to do wants to be asked again.
+    /// The retry delay that an overloaded API server asked for.
     busy: Option<Duration>,
 }
 
-/// Asks for every pod not yet granted; one that is refused does not hold up the others.
+/// Requests each eviction that is not yet granted; a refusal does not block the others.
 async fn evict_all(
     access: &Access,
     left: &[std::sync::Arc<Pod>],
@@ -300,17 +308,17 @@ mod tests {
     }
 
     #[test]
-    fn what_others_would_lose_for_good_keeps_a_node_from_being_drained() {
+    fn unmanaged_pods_of_other_users_prevent_a_drain() {
         let bare = |labels: Value| {
             let pod = json!({"metadata": {"name": "bare", "namespace": "theirs", "labels": labels}});
             vec![Arc::new(serde_json::from_value::<Pod>(pod).unwrap())]
         };
-        let said = check_brought_back(&bare(json!({})), "n1").unwrap_err().message;
-        assert_eq!(said, "node n1 is not drained, since nothing would bring back theirs/bare");
-        assert!(check_brought_back(&bare(json!({"gauntlet.test/run": "r1"})), "n1").is_ok());
+        let message = check_recreatable(&bare(json!({})), "n1").unwrap_err().message;
+        assert_eq!(message, "refusing to drain node n1: no controller would recreate theirs/bare");
+        assert!(check_recreatable(&bare(json!({"gauntlet.test/run": "r1"})), "n1").is_ok());
         let mut controlled = (*pod("a", "n1", "ReplicaSet", "Running")).clone();
         controlled.owner_references_mut()[0].controller = Some(true);
-        assert!(check_brought_back(&[Arc::new(controlled)], "n1").is_ok());
+        assert!(check_recreatable(&[Arc::new(controlled)], "n1").is_ok());
     }
 
     #[test]

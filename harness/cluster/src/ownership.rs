@@ -1,6 +1,6 @@
-//! What is ours on a cluster that has other users: what carries the label of a run, and nothing else.
+//! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label.
 
-use crate::access::{Access, RUN_LABEL, said};
+use crate::access::{Access, RUN_LABEL, error_message};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Seed};
 use k8s_openapi::api::core::v1::Namespace;
@@ -13,12 +13,12 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The run that an object belongs to; `None` for what is not ours.
+/// The run that an object belongs to; `None` if it has no run label.
 pub fn run_of<K: Resource>(object: &K) -> Option<&str> {
     object.meta().labels.as_ref()?.get(RUN_LABEL).map(String::as_str)
 }
 
-/// A name for a namespace of a run: another than other runs give on the same cluster, and not too long for one.
+/// A namespace name that is unique to the run and within the length limit.
 pub fn name(run: &str, what: &str) -> String {
     let name = format!("gauntlet-{}-{what}", short(run));
     if name.len() <= LABEL_AT_MOST {
@@ -29,12 +29,12 @@ pub fn name(run: &str, what: &str) -> String {
     format!("{}-{digest}", kept.trim_end_matches('-'))
 }
 
-/// What tells a run from others that are under way: the random part of its id.
+/// The random part of a run's id, which distinguishes it from concurrent runs.
 pub fn short(run: &str) -> &str {
     run.rsplit('-').next().unwrap_or(run)
 }
 
-/// The longest that a name of a namespace may be (RFC 1123).
+/// The maximum length of a namespace name (RFC 1123).
 const LABEL_AT_MOST: usize = 63;
 
 /// The runs that have something on the cluster: those whose label a namespace carries.
@@ -47,15 +47,15 @@ pub async fn runs(access: &Access) -> Result<BTreeSet<String>, Error> {
     Ok(found.items.iter().filter_map(run_of).map(str::to_owned).collect())
 }
 
-/// Makes sure that none of the namespaces exists: what is in one is somebody's, or left from a run that died.
+/// Checks that none of the namespaces exists: an existing one belongs to another user or was left by a dead run.
 ///
 /// # Errors
-/// Those that exist, and what to do about each.
+/// The namespaces that exist, and what to do about each.
 pub async fn check_free(access: &Access, namespaces: &BTreeSet<String>) -> Result<(), Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let (mut taken, mut hints) = (Vec::new(), BTreeSet::new());
     for name in namespaces {
-        let found = api.get_opt(name).await.with_context(|| format!("cannot look for namespace {name}"))?;
+        let found = api.get_opt(name).await.with_context(|| format!("cannot get namespace {name}"))?;
         match found.as_ref().map(run_of) {
             None => {}
             Some(Some(run)) => {
@@ -63,23 +63,23 @@ pub async fn check_free(access: &Access, namespaces: &BTreeSet<String>) -> Resul
                 hints.insert("remove what dead runs left with `gauntlet clean --cluster kubeconfig --context NAME`");
             }
             Some(None) => {
-                taken.push(format!("{name} (not ours)"));
-                hints.insert("use another cluster, or remove the namespace yourself if nobody needs it");
+                taken.push(format!("{name} (not created by Gauntlet)"));
+                hints.insert("use another cluster, or remove the namespace yourself if it is unused");
             }
         }
     }
     if taken.is_empty() {
         return Ok(());
     }
-    let trouble = Error::input(format!("these namespaces exist on the cluster already: {}", taken.join(", ")));
-    Err(hints.into_iter().fold(trouble, Error::hint))
+    let error = Error::input(format!("these namespaces exist on the cluster already: {}", taken.join(", ")));
+    Err(hints.into_iter().fold(error, Error::hint))
 }
 
-/// Whether an object that exists may be changed: it is this run's, or in a namespace of this run. Another run may be under
-/// way with what is its own.
+/// Whether an existing object may be changed: it belongs to this run, or is in one of this run's namespaces. Objects of
+/// another run may still be in use.
 ///
 /// # Errors
-/// Its namespace cannot be looked at.
+/// The object's namespace cannot be read.
 pub async fn may_change(access: &Access, run: &str, found: &DynamicObject) -> Result<bool, kube::Error> {
     if !access.is_shared || run_of(found) == Some(run) {
         return Ok(true);
@@ -93,19 +93,19 @@ pub async fn may_change(access: &Access, run: &str, found: &DynamicObject) -> Re
 /// Whether a namespace is this run's.
 ///
 /// # Errors
-/// It cannot be looked at.
+/// The namespace cannot be read.
 pub async fn is_of(access: &Access, run: &str, namespace: &str) -> Result<bool, kube::Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     Ok(api.get_opt(namespace).await?.is_some_and(|namespace| run_of(&namespace) == Some(run)))
 }
 
-/// The namespaces that objects stand in.
+/// The namespaces of the objects.
 pub fn namespaces(objects: &[Value]) -> BTreeSet<String> {
     objects.iter().filter_map(|object| object["metadata"]["namespace"].as_str()).map(str::to_owned).collect()
 }
 
-/// Removes everything that belongs to the chosen runs, namespaces first, and waits until those are gone. Goes on
-/// whatever fails; what was removed, and what could not be.
+/// Deletes everything that belongs to the chosen runs, namespaces first, and waits until the namespaces are gone.
+/// Continues after errors. Returns the deleted objects and the errors.
 pub async fn remove(
     access: &Access,
     is_chosen: impl Fn(&str) -> bool + Sync,
@@ -115,21 +115,21 @@ pub async fn remove(
     let until = tokio::time::Instant::now() + deadline;
     let api: Api<Namespace> = Api::all(access.client.clone());
     match api.list(&ListParams::default().labels(RUN_LABEL)).await {
-        Err(error) => errors.push(Error::harness(format!("cannot list namespaces: {}", said(&error)))),
+        Err(error) => errors.push(Error::harness(format!("cannot list namespaces: {}", error_message(&error)))),
         Ok(found) => {
             let chosen = found.items.into_iter().filter(|found| run_of(found).is_some_and(&is_chosen));
             let gone = futures::future::join_all(chosen.map(|namespace| remove_namespace(&api, namespace, until)));
             for result in gone.await {
                 match result {
                     Ok(name) => removed.push(format!("namespace {name}")),
-                    Err(trouble) => errors.push(trouble),
+                    Err(cause) => errors.push(cause),
                 }
             }
         }
     }
     match remove_rest(access, &is_chosen).await {
         Ok(rest) => removed.extend(rest),
-        Err(trouble) => errors.push(trouble),
+        Err(cause) => errors.push(cause),
     }
     (removed, errors)
 }
@@ -142,25 +142,25 @@ async fn remove_namespace(
     let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
     let doing = || format!("cannot remove namespace {name}");
     match api.delete(&name, &exactly(&uid)).await {
-        // It may be on its way already.
+        // It may already be terminating.
         Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => {}
         other => drop(other.with_context(doing)?),
     }
     match tokio::time::timeout_at(until, await_condition(api.clone(), &name, is_deleted(&uid))).await {
         Ok(gone) => gone.with_context(doing).map(|_| name.clone()),
-        Err(_) => Err(Error::harness(format!("namespace {name} is not gone by the deadline"))
-            .hint(format!("see what holds it: kubectl get namespace {name} -o yaml"))),
+        Err(_) => Err(Error::harness(format!("namespace {name} was not deleted by the deadline"))
+            .hint(format!("see what blocks its deletion: kubectl get namespace {name} -o yaml"))),
     }
 }
 
-/// A deletion of the object that was looked at, and of none that has come in its place.
+/// Delete parameters with a UID precondition, so that a replacement of the same name is not deleted.
 fn exactly(uid: &str) -> DeleteParams {
     let uid = (!uid.is_empty()).then(|| uid.to_owned());
     DeleteParams { preconditions: Some(Preconditions { uid, resource_version: None }), ..DeleteParams::default() }
 }
 
-/// Everything labelled that stands in no namespace of ours. What may not be listed was not created: a run begins only
-/// where it may list what it makes.
+/// Deletes labelled objects outside the run's namespaces. Kinds that may not be listed are skipped: a run starts only
+/// if it may list every kind that it creates.
 async fn remove_rest(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>, Error> {
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
     let mut removed = Vec::new();
@@ -175,7 +175,7 @@ async fn remove_rest(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Resul
                 Ok(found) => found,
                 Err(kube::Error::Api(status)) if [403, 404, 405].contains(&status.code) => continue,
                 Err(error) => {
-                    let what = format!("cannot look for {} of ours: {}", resource.plural, said(&error));
+                    let what = format!("cannot list Gauntlet's {}: {}", resource.plural, error_message(&error));
                     return Err(Error::harness(what));
                 }
             };
@@ -188,7 +188,9 @@ async fn remove_rest(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Resul
                 match api.delete(&name, &exactly(&object.uid().unwrap_or_default())).await {
                     Ok(_) => removed.push(format!("{} {name}", resource.kind)),
                     Err(kube::Error::Api(status)) if status.code == 404 => {}
-                    Err(error) => return Err(Error::harness(format!("cannot remove {name}: {}", said(&error)))),
+                    Err(error) => {
+                        return Err(Error::harness(format!("cannot remove {name}: {}", error_message(&error))));
+                    }
                 }
             }
         }
@@ -201,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_of_one_run_and_fit_a_namespace() {
+    fn names_are_unique_per_run_and_within_the_length_limit() {
         let run = "20260101-000000-4f78";
         assert_eq!(name(run, "network-matrix"), "gauntlet-4f78-network-matrix");
         assert_ne!(name(run, "a"), name("20260101-000000-a3b1", "a"));

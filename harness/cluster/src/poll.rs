@@ -1,4 +1,4 @@
-//! Waiting for what cannot be watched: it is looked at again and again, until a deadline of the caller.
+//! Polling, until the caller's deadline, for conditions that cannot be watched.
 
 use crate::progress::{Progress, Waiting};
 use gauntlet_core::Finding;
@@ -7,21 +7,21 @@ use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks, at least and at most.
+/// Bounds of the pause between two polls.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(3);
 
-/// It had not come to be at the deadline.
+/// The condition was not met by the deadline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TimedOut<E> {
     pub after: Duration,
-    /// What was there instead.
+    /// The last observed state.
     pub last_seen: E,
     message: String,
 }
 
 impl<E: Display> TimedOut<E> {
-    /// As what a check saw. `limit` is what was allowed, where it was waited for longer.
+    /// Converts the timeout to a finding. `limit` is the allowed time, if the wait was longer than that.
     pub fn finding(&self, limit: Option<Duration>) -> Finding {
         let last_seen = Some(self.last_seen.to_string());
         Finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen }
@@ -34,10 +34,10 @@ impl<E> Display for TimedOut<E> {
     }
 }
 
-/// Looks until `look` succeeds. What it says instead is reported whenever it changes. It looks at least once.
+/// Polls until `look` succeeds, at least once. Its error is reported as progress whenever it changes.
 ///
 /// # Errors
-/// What was last seen when `within` was over.
+/// The last observed state when `within` elapsed.
 pub async fn poll_until<T, E, F>(
     progress: &dyn Progress,
     what: &str,
@@ -63,8 +63,8 @@ where
     }
 }
 
-/// The pause after a look that took so long, with so much time left. Many looks start programs in the pods that are being measured, and
-/// are slow where these are short of processors: they are not to take what little there is.
+/// The pause after a poll that lasted `took`, with `left` remaining. Many polls exec into the pods being measured and
+/// are slow when those lack CPU; backing off leaves the CPU to the pods.
 fn pause(took: Duration, left: Duration) -> Duration {
     (took * 2).min(left).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)
 }
@@ -76,7 +76,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     #[tokio::test(start_paused = true)]
-    async fn it_looks_until_it_is_so_or_the_time_is_over() {
+    async fn polls_until_success_or_timeout() {
         let looks = AtomicU32::new(0);
         let look = async || match looks.fetch_add(1, Ordering::Relaxed) {
             3 => Ok("there"),
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_looks_are_followed_by_longer_pauses_which_end_near_the_deadline() {
+    fn slow_polls_back_off_up_to_the_deadline() {
         let ms = Duration::from_millis;
         for (took, left, expected) in [(10, 9000, 500), (800, 9000, 1600), (5000, 9000, 3000), (5000, 700, 700)] {
             assert_eq!(pause(ms(took), ms(left)), ms(expected), "{took} {left}");

@@ -1,4 +1,5 @@
-//! What the contract says must exist before the overlay is applied: namespaces, CRDs, certificates, secrets, claims.
+//! The contract's prerequisites, created before the overlay is applied: namespaces, CRDs, certificates, Secrets,
+//! claims.
 
 use crate::access::Access;
 use crate::apply;
@@ -16,16 +17,16 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Creates them. `folder` is where the contract lies.
+/// Creates the prerequisites. `folder` is the contract's folder.
 ///
 /// # Errors
-/// A file that cannot be read, or what the API refused.
+/// A file cannot be read, or the API rejected an object.
 pub async fn create(access: &Access, run: &str, deployment: Deployment<'_>, folder: &Path) -> Result<(), Error> {
     apply::apply(access, run, all(&access.signers, deployment, folder)?).await?;
     Ok(())
 }
 
-/// Creates those that are missing. What is there has users, who know its values.
+/// Creates only the missing prerequisites. Existing ones are in use, so their values must not change.
 ///
 /// # Errors
 /// As [`create`].
@@ -50,7 +51,7 @@ fn all(signers: &Signers, deployment: Deployment<'_>, folder: &Path) -> Result<V
     Ok(objects)
 }
 
-/// The kinds and the claims among them: what a cluster has to be asked for beyond what every run makes.
+/// The CRDs and claims among the prerequisites: they need permissions beyond those of every run.
 ///
 /// # Errors
 /// A file that cannot be read.
@@ -84,7 +85,7 @@ fn certificates(signers: &Signers, deployment: Deployment<'_>) -> Result<Vec<Val
     }
     let mut objects = Vec::new();
     for certificate in deployment.certificates() {
-        // Parsing has made sure of it.
+        // Validated when the contract was parsed.
         let Some(issuer) = issuers.get(certificate.authority.value.as_str()) else { continue };
         let data = signers.issue(issuer, certificate)?;
         objects.push(secret(&certificate.namespace.value, &certificate.secret.value, &data));
@@ -107,12 +108,12 @@ fn values(wanted: &Secret) -> Result<BTreeMap<String, String>, Error> {
     wanted.values.iter().map(|(key, v)| Ok((key.clone(), value(v)?))).collect()
 }
 
-/// Never derived from the run's seed: who reads a report must not learn a secret.
+/// Random hex digits. Never derived from the run's seed, so that a report does not reveal secrets.
 fn random_hex(bytes: u16) -> Result<String, Error> {
     let mut buffer = vec![0_u8; usize::from(bytes)];
     std::fs::File::open("/dev/urandom")
         .and_then(|mut file| std::io::Read::read_exact(&mut file, &mut buffer))
-        .with_context(|| "cannot make a random secret")?;
+        .with_context(|| "cannot generate a random secret")?;
     Ok(buffer.iter().fold(String::new(), |mut text, byte| {
         let _ = write!(text, "{byte:02x}");
         text

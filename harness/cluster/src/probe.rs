@@ -1,7 +1,7 @@
-//! What the agent sees from inside pods: connections as a client there would see them, told apart finely enough to believe a
-//! denial; and how the processes of a container are confined.
+//! Probes that the agent runs inside pods: connection attempts, classified precisely enough to trust a denial; and the
+//! confinement of a container's processes.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::agent_pod;
 use crate::exec::{self, ContainerRef};
 use gauntlet_core::Error;
@@ -17,13 +17,13 @@ use serde_json::{Value, json};
 use std::fmt;
 use std::time::Duration;
 
-/// The agent, as containers that run its image have it.
+/// The agent's command in containers that run its image.
 const AGENT: [&str; 2] = ["/gauntlet", "agent"];
 
-/// Starting a command in a container of a loaded machine takes time of its own.
+/// Extra time for starting a command in a container on a loaded machine.
 const STARTS_WITHIN: Duration = Duration::from_secs(45);
 
-/// What is reached for: `host:port`.
+/// A probe's destination: `host:port`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Target {
     pub protocol: Protocol,
@@ -43,11 +43,11 @@ impl fmt::Display for Target {
     }
 }
 
-/// Tries all targets at once from one container that has the agent, each by a new connection of its own. The answers
-/// come in the order of the targets.
+/// Probes all targets concurrently from one agent container, each over a new connection. The results are in the order
+/// of the targets.
 ///
 /// # Errors
-/// The prober could not be run, or did not say what it saw.
+/// The prober could not be run, or its output is invalid.
 pub async fn probe(
     access: &Access,
     place: ContainerRef<'_>,
@@ -58,9 +58,9 @@ pub async fn probe(
     let command: Vec<&str> = command.iter().map(String::as_str).collect();
     let output = exec::ask(access, place, &command, patience + STARTS_WITHIN).await?;
     if !output.success() {
-        return Err(Error::harness(format!("the prober in {place} ended with {}: {}", output.code, output.stderr)));
+        return Err(Error::harness(format!("the prober in {place} exited with {}: {}", output.code, output.stderr)));
     }
-    answers(&output.stdout, targets).with_context(|| format!("the prober in {place} did not say what it saw"))
+    answers(&output.stdout, targets).with_context(|| format!("the prober in {place} returned invalid output"))
 }
 
 fn command(targets: &[Target], patience: Duration) -> Vec<String> {
@@ -92,11 +92,11 @@ fn answers(text: &str, targets: &[Target]) -> Result<Vec<Seen>, String> {
     targets.iter().map(of).collect()
 }
 
-/// Adds a container with the agent to a pod that runs, as `kubectl debug` does: it shares the pod's network and nothing
-/// else. It cannot be removed, so it ends by itself after `seconds`.
+/// Adds an ephemeral agent container to a running pod, as `kubectl debug` does: it shares only the pod's network. It
+/// cannot be removed, so it exits after `seconds`.
 ///
 /// # Errors
-/// What the API said instead.
+/// The API's error message.
 pub async fn add_container(
     access: &Access,
     namespace: &str,
@@ -108,11 +108,11 @@ pub async fn add_container(
     add(access, ContainerRef { namespace, pod, container }, idle(container, image, seconds)).await
 }
 
-/// The same with a container that also sees the processes of another one of its pod, as `kubectl debug --target` adds it.
-/// `place` is the new one.
+/// Like [`add_container`], but the new container (`place`) shares the process namespace of `target`, as with `kubectl
+/// debug --target`.
 ///
 /// # Errors
-/// What the API said instead.
+/// The API's error message.
 pub async fn add_container_beside(
     access: &Access,
     place: ContainerRef<'_>,
@@ -135,24 +135,24 @@ async fn add(access: &Access, place: ContainerRef<'_>, added: Value) -> Result<(
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
     let patch = Patch::Strategic(json!({"spec": {"ephemeralContainers": [added]}}));
     let patched = pods.patch_ephemeral_containers(place.pod, &PatchParams::default(), &patch).await;
-    patched.map(drop).map_err(|error| said(&error))
+    patched.map(drop).map_err(|error| error_message(&error))
 }
 
-/// How the processes are confined that a container sees which was [added beside](add_container_beside) their own.
+/// The confinement of the target container's processes, read from a container [added beside](add_container_beside) it.
 ///
 /// # Errors
-/// The agent could not be run there, or could not see them.
+/// The agent could not be run there, or could not see the processes.
 pub async fn confinement(access: &Access, place: ContainerRef<'_>) -> Result<Confinement, Error> {
     let [program, agent] = AGENT;
     let output = exec::ask(access, place, &[program, agent, "confinement"], STARTS_WITHIN).await?;
     if !output.success() {
         return Err(Error::harness(format!(
-            "the agent in {place} ended with {}: {}",
+            "the agent in {place} exited with {}: {}",
             output.code,
             output.stderr.trim()
         )));
     }
-    serde_json::from_str(&output.stdout).with_context(|| format!("the agent in {place} did not say what it saw"))
+    serde_json::from_str(&output.stdout).with_context(|| format!("the agent in {place} returned invalid output"))
 }
 
 #[cfg(test)]
@@ -168,13 +168,13 @@ mod tests {
     }
 
     #[test]
-    fn one_command_asks_about_all_targets() {
+    fn one_command_probes_all_targets() {
         let command = command(&targets(), Duration::from_secs(2)).join(" ");
         assert_eq!(command, "/gauntlet agent probe --timeout-ms=2000 --tcp=10.0.0.1:53,[fd::1]:80 --udp=10.0.0.1:53");
     }
 
     #[test]
-    fn every_target_gets_its_own_answer_or_none_is_believed() {
+    fn a_missing_answer_fails_the_whole_probe() {
         let one = |protocol: &str, target: &str, outcome: &str| json!({"protocol": protocol, "target": target, "outcome": outcome, "detail": "", "took_ms": 1});
         let all = json!([
             one("tcp", "10.0.0.1:53", "open"),

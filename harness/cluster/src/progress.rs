@@ -1,19 +1,19 @@
-//! Who is told what is being waited for. The verbs of this crate report through it and know nothing of reports.
+//! Progress reporting for waits. This crate's operations report through it and do not depend on the report format.
 
 use gauntlet_core::timeline::Action;
 use std::time::{Duration, Instant};
 
-/// Hears of progress. Must not block.
+/// Receives progress updates. Must not block.
 pub trait Progress: Send + Sync {
     /// Something is awaited. Called when waiting begins, whenever what was last seen changes, and once a minute while it does not.
     fn waiting(&self, what: &str, last_seen: &str, waited: Duration, deadline: Duration);
-    /// Something worth telling that changes nothing.
+    /// An informational message.
     fn note(&self, text: &str);
-    /// Something was done to the system that is no fault of its own.
+    /// Reports an action on the system that is not itself a fault.
     fn acted(&self, _action: &Action) {}
 }
 
-/// Tells nobody.
+/// Discards all progress.
 pub struct Quiet;
 
 impl Progress for Quiet {
@@ -21,7 +21,7 @@ impl Progress for Quiet {
     fn note(&self, _: &str) {}
 }
 
-/// Tells the log alone, where those who call know nothing of what is awaited.
+/// Writes progress only to the log, for callers that are unaware of the wait.
 pub struct Logged;
 
 impl Progress for Logged {
@@ -34,33 +34,34 @@ impl Progress for Logged {
     }
 }
 
-/// After this time the same is told again: who reads a log wants to know that it goes on.
-const AGAIN_AFTER: Duration = Duration::from_secs(60);
+/// An unchanged status is repeated after this time, to show that the wait continues.
+const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
-/// One wait: its deadline, and what was last told of it.
+/// One wait: its deadline and its last reported status.
 pub struct Waiting<'a> {
     what: String,
     progress: &'a dyn Progress,
     started: Instant,
     deadline: Duration,
-    told: Option<(String, Instant)>,
+    reported: Option<(String, Instant)>,
 }
 
 impl<'a> Waiting<'a> {
     pub fn start(what: impl Into<String>, deadline: Duration, progress: &'a dyn Progress) -> Self {
-        Self { what: what.into(), progress, started: Instant::now(), deadline, told: None }
+        Self { what: what.into(), progress, started: Instant::now(), deadline, reported: None }
     }
 
-    /// Tells what is seen now, unless that was told a short while ago.
+    /// Reports the current status, unless the same one was reported recently.
     pub fn seen(&mut self, last_seen: &str) {
         self.seen_at(last_seen, Instant::now());
     }
 
     fn seen_at(&mut self, last_seen: &str, now: Instant) {
-        let is_known = |(told, at): &(String, Instant)| told == last_seen && now.duration_since(*at) < AGAIN_AFTER;
-        if !self.told.as_ref().is_some_and(is_known) {
+        let is_known =
+            |(reported, at): &(String, Instant)| reported == last_seen && now.duration_since(*at) < REPEAT_AFTER;
+        if !self.reported.as_ref().is_some_and(is_known) {
             self.progress.waiting(&self.what, last_seen, now.duration_since(self.started), self.deadline);
-            self.told = Some((last_seen.to_owned(), now));
+            self.reported = Some((last_seen.to_owned(), now));
         }
     }
 
@@ -69,13 +70,13 @@ impl<'a> Waiting<'a> {
         tokio::time::Instant::from_std(self.started + self.deadline)
     }
 
-    /// The sentence that says what was awaited for how long and what was last seen.
+    /// The timeout message: what was awaited, for how long, and the last status.
     pub fn gave_up(&self) -> String {
         format!(
             "waited {} for {}; last seen: {}",
             gauntlet_core::duration::HumanDuration(self.deadline),
             self.what,
-            self.told.as_ref().map_or("nothing yet", |(told, _)| told)
+            self.reported.as_ref().map_or("nothing yet", |(reported, _)| reported)
         )
     }
 }
@@ -97,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_change_is_told_once_a_minute() {
+    fn an_unchanged_status_is_reported_once_a_minute() {
         let heard = Heard::default();
         let mut waiting = Waiting::start("the pods", Duration::from_secs(300), &heard);
         let started = waiting.started;

@@ -1,4 +1,4 @@
-//! Whether everything that was deployed is up, decided purely from a snapshot; and what is lacking, in words.
+//! Decides from a snapshot whether all deployed workloads are ready, and describes what is missing.
 
 use crate::startup::Workload;
 use crate::view::Snapshot;
@@ -10,8 +10,8 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long a container without a readiness probe has to run: it counts as ready from its first moment, also where it is
-/// about to end.
+/// How long a container without a readiness probe has to run: Kubernetes counts it as ready at once, even if it is
+/// about to exit.
 const RUNS_FOR: Duration = Duration::from_secs(5);
 
 /// The time by the clock of this machine.
@@ -37,7 +37,7 @@ fn just_started(pod: &Pod, now: Timestamp) -> Option<String> {
     let is_young = |container: &&Container| {
         let status = statuses.iter().find(|status| status.name == container.name);
         let started = status.and_then(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
-        // Where the clocks differ so much that it has not started yet, its age says nothing.
+        // With clock skew the start time may be in the future; then the age is unknown.
         let age = started.and_then(|started| Duration::try_from(now.duration_since(started.0)).ok());
         container.readiness_probe.is_none() && age.is_some_and(|age| age < RUNS_FOR)
     };
@@ -54,12 +54,12 @@ pub(crate) fn job_condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondi
 /// The namespace and name of an object.
 pub(crate) type Place<'a> = (&'a str, &'a str);
 
-/// The object that stands there.
+/// Finds an object by namespace and name.
 pub(crate) fn find<'a, K: ResourceExt>(objects: &'a [Arc<K>], (namespace, name): Place<'_>) -> Option<&'a Arc<K>> {
     objects.iter().find(|object| object.name_any() == name && object.namespace().as_deref() == Some(namespace))
 }
 
-/// `ready` of `wanted` pods of what serves, or `None` when the object has not been seen or acted upon.
+/// The `ready` and `wanted` pods of a serving workload, or `None` if the object has not been seen or reconciled.
 pub(crate) fn counts(kind: &str, place: Place<'_>, snapshot: &Snapshot) -> Option<(i32, i32)> {
     match kind {
         "Deployment" => {
@@ -76,7 +76,7 @@ pub(crate) fn counts(kind: &str, place: Place<'_>, snapshot: &Snapshot) -> Optio
             let current = status.observed_generation >= object.metadata.generation;
             let spec = object.spec.as_ref()?;
             let strategy = spec.update_strategy.as_ref();
-            // Pods of the old revision may stay where nobody replaces them, or not all.
+            // With `OnDelete` or a partition, pods of the old revision may remain.
             let rolls = strategy.is_none_or(|strategy| {
                 strategy.type_.as_deref() != Some("OnDelete")
                     && strategy.rolling_update.as_ref().and_then(|it| it.partition).unwrap_or(0) == 0
@@ -89,7 +89,7 @@ pub(crate) fn counts(kind: &str, place: Place<'_>, snapshot: &Snapshot) -> Optio
             let object = find(&snapshot.daemon_sets, place)?;
             let status = object.status.as_ref()?;
             let current = status.observed_generation >= object.metadata.generation;
-            // Until its controller has seen it, nobody knows how many nodes it is for.
+            // The number of nodes is unknown until the controller has observed the DaemonSet.
             let strategy = object.spec.as_ref().and_then(|spec| spec.update_strategy.as_ref()?.type_.as_deref());
             let updated = match strategy {
                 Some("OnDelete") => i32::MAX,
@@ -112,16 +112,16 @@ pub(crate) fn counts(kind: &str, place: Place<'_>, snapshot: &Snapshot) -> Optio
     }
 }
 
-/// How far a workload is that is not up. Whether it asks for as many pods as promised, its manifest tells.
+/// Describes the progress of an unready workload. Its replica count is checked against the promise in the manifest.
 fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
     let name = format!("{} {}", workload.kind.to_lowercase(), workload.name);
     let awaited = workload.awaited_containers(snapshot).into_iter().map(|container| format!("{container} still runs"));
-    let mut troubled: Vec<String> = awaited.collect();
-    if troubled.is_empty() {
-        troubled = workload.pods(snapshot).filter_map(|pod| pod_problem(pod)).collect();
+    let mut problems: Vec<String> = awaited.collect();
+    if problems.is_empty() {
+        problems = workload.pods(snapshot).filter_map(|pod| pod_problem(pod)).collect();
     }
-    troubled.truncate(3);
-    let detail = if troubled.is_empty() { String::new() } else { format!(" ({})", troubled.join("; ")) };
+    problems.truncate(3);
+    let detail = if problems.is_empty() { String::new() } else { format!(" ({})", problems.join("; ")) };
     if workload.kind == "Job" {
         return format!("{name} not complete{detail}");
     }
@@ -131,7 +131,7 @@ fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
     format!("{name} {ready}/{wanted} ready{detail}")
 }
 
-/// The workload's pods, known by their labels. Those that another one controls are not its own, whatever they carry.
+/// The workload's pods, selected by label, without those that another workload controls.
 pub fn pods_of(workload: &contract::workload::Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
     let carries = |pod: &Arc<Pod>| workload.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value));
@@ -142,14 +142,14 @@ pub fn pods_of(workload: &contract::workload::Workload, snapshot: &Snapshot) -> 
     pods.cloned().collect()
 }
 
-/// Whether the pod serves: its Ready condition, and it is not on its way out.
+/// Whether the pod is Ready and not terminating.
 pub fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.as_ref().and_then(|status| status.conditions.as_ref());
     pod.metadata.deletion_timestamp.is_none()
         && conditions.is_some_and(|list| list.iter().any(|c| c.type_ == "Ready" && c.status == "True"))
 }
 
-/// Whether the pod has run to its end.
+/// Whether the pod has succeeded or failed.
 pub fn is_finished(pod: &Pod) -> bool {
     matches!(pod.status.as_ref().and_then(|status| status.phase.as_deref()), Some("Succeeded" | "Failed"))
 }
@@ -162,7 +162,7 @@ pub fn pod_problem(pod: &Pod) -> Option<String> {
     let name = pod.name_any();
     let status = pod.status.clone().unwrap_or_default();
     let containers = [status.init_container_statuses, status.container_statuses].into_iter().flatten().flatten();
-    let reasons: Vec<String> = containers.filter_map(|container| container_trouble(&container)).collect();
+    let reasons: Vec<String> = containers.filter_map(|container| container_problem(&container)).collect();
     if !reasons.is_empty() {
         return Some(format!("{name}: {}", reasons.join(", ")));
     }
@@ -175,7 +175,7 @@ pub fn pod_problem(pod: &Pod) -> Option<String> {
     Some(format!("{name}: {why}"))
 }
 
-/// What the node, or the program itself, left as the reason for the end of a container.
+/// A container's termination message, from the node or the program itself.
 pub fn termination_message(pod: &Pod, container: &str) -> Option<String> {
     let status = pod.status.as_ref()?;
     let mut statuses = [&status.init_container_statuses, &status.container_statuses].into_iter().flatten().flatten();
@@ -184,7 +184,7 @@ pub fn termination_message(pod: &Pod, container: &str) -> Option<String> {
     ends.filter_map(|end| end.message.clone()).find(|message| !message.is_empty())
 }
 
-/// The pod's name, with how its last container ended where one has.
+/// The pod's name, with a container's last termination if there is one.
 pub fn named_with_end(pod: &Pod) -> String {
     let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     let mut ends = statuses.filter_map(|status| {
@@ -194,7 +194,7 @@ pub fn named_with_end(pod: &Pod) -> String {
     ends.next().unwrap_or_else(|| pod.name_any())
 }
 
-fn container_trouble(container: &ContainerStatus) -> Option<String> {
+fn container_problem(container: &ContainerStatus) -> Option<String> {
     let name = &container.name;
     let state = container.state.clone().unwrap_or_default();
     let last =
@@ -235,14 +235,14 @@ mod tests {
     }
 
     #[test]
-    fn a_ready_pod_has_no_trouble() {
+    fn a_ready_pod_has_no_problem() {
         let ready = pod(json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}));
         assert!(is_ready(&ready));
         assert_eq!(pod_problem(&ready), None);
     }
 
     #[test]
-    fn trouble_names_pod_container_reason_and_last_end() {
+    fn a_problem_names_pod_container_reason_and_last_exit() {
         let state = json!({"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 10s"}});
         let crashing = pod(json!({"phase": "Running", "containerStatuses": [container(state)]}));
         assert_eq!(
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_belong_to_whoever_controls_them_whatever_their_labels() {
+    fn pods_belong_to_their_controller_regardless_of_labels() {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
         let contract = contract::Contract::parse("c", text).unwrap();
         let pod = |name: &str, kind: &str, owner: &str| {

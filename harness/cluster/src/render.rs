@@ -47,16 +47,17 @@ pub struct Rendered {
     pub by: Renderer,
 }
 
-/// Renders an overlay of the contract in `folder`. Its copy is used where no program can render.
+/// Renders an overlay of the contract in `folder`. Its pre-rendered copy is used if no renderer is installed.
 ///
 /// # Errors
-/// As [`render`] and [`chart::render`]; or it has what only charts have, and is none.
+/// As [`render`] and [`chart::render`]; or the overlay has chart settings but is not a chart.
 pub async fn overlay(folder: &Path, overlay: &Overlay) -> Result<Rendered, Error> {
     let path = folder.join(&overlay.path.value);
     let copy = overlay.rendered.as_ref().map(|copy| folder.join(&copy.value));
     if !chart::is_chart(&path) {
         if path.exists() && (overlay.namespace.is_some() || !overlay.values.is_empty()) {
-            let message = format!("`values` and `namespace` are for Helm charts, and {} is none", path.display());
+            let message =
+                format!("`values` and `namespace` are for Helm charts, and {} is not a chart", path.display());
             return Err(Error::input(message).hint("take them out of the overlay in the contract"));
         }
         return render(&path, copy.as_deref()).await;
@@ -74,7 +75,7 @@ pub async fn overlay(folder: &Path, overlay: &Overlay) -> Result<Rendered, Error
 /// Renders a kustomization folder or reads a manifest. `copy` is used where no program can render.
 ///
 /// # Errors
-/// The overlay does not render (the program's own words), is not YAML, or neither a program nor a copy is there.
+/// The overlay does not render (with the renderer's message), is not YAML, or there is neither a renderer nor a copy.
 pub async fn render(overlay: &Path, copy: Option<&Path>) -> Result<Rendered, Error> {
     if !overlay.exists() {
         return Err(Error::input(format!("the overlay {} does not exist", overlay.display())));
@@ -102,9 +103,9 @@ fn read(path: &Path) -> Result<Rendered, Error> {
 /// Why manifests cannot be read; `name` is what messages call them.
 pub fn unreadable(name: &str, error: &io::Error) -> Error {
     match error.kind() {
-        // Windows writes UTF-16 where nobody says otherwise.
+        // Windows writes UTF-16 by default.
         io::ErrorKind::InvalidData => {
-            Error::input(format!("cannot read {name}: it is no text in UTF-8")).hint("save it as UTF-8")
+            Error::input(format!("cannot read {name}: it is not UTF-8 text")).hint("save it as UTF-8")
         }
         _ => Error::input(format!("cannot read {name}: {error}")),
     }
@@ -113,12 +114,12 @@ pub fn unreadable(name: &str, error: &io::Error) -> Error {
 /// Reads objects; `name` is what messages call the text.
 ///
 /// # Errors
-/// It is not YAML, or a document in it is no Kubernetes object.
+/// The text is not YAML, or one of its documents is not a Kubernetes object.
 pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     let objects = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
     match objects.iter().position(|object| object["kind"].as_str().is_none() || object["apiVersion"].as_str().is_none())
     {
-        Some(n) => Err(Error::input(format!("{name}: document {} is no Kubernetes object", n + 1))
+        Some(n) => Err(Error::input(format!("{name}: document {} is not a Kubernetes object", n + 1))
             .hint("every object has apiVersion and kind")),
         None => Ok(objects),
     }
@@ -142,8 +143,10 @@ pub async fn find_renderer() -> Result<Renderer, String> {
     });
     match kubectl_version {
         Some(version) if (version.0, version.1) >= OLDEST_KUBECTL => Ok(Renderer::Kubectl { version: dotted(version) }),
-        Some(version) => Err(format!("kubectl {} is too old to render, and kustomize is not there", dotted(version))),
-        None => Err("neither kustomize nor kubectl is there".to_owned()),
+        Some(version) => {
+            Err(format!("kubectl {} is too old to render, and kustomize is not installed", dotted(version)))
+        }
+        None => Err("neither kustomize nor kubectl is installed".to_owned()),
     }
 }
 
@@ -153,7 +156,7 @@ pub async fn find_renderer() -> Result<Renderer, String> {
 /// Why there is none.
 pub async fn find_helm() -> Result<Renderer, String> {
     let version = output("helm", &["version", "--short"]).await;
-    let version = version.as_deref().and_then(version_in).ok_or("helm is not there")?;
+    let version = version.as_deref().and_then(version_in).ok_or("helm is not installed")?;
     Ok(Renderer::Helm { version: dotted(version) })
 }
 
@@ -200,17 +203,17 @@ async fn build(overlay: &Path, renderer: Renderer) -> Result<Rendered, Error> {
     Ok(Rendered { objects: parse(&overlay.display().to_string(), &text)?, by: renderer })
 }
 
-/// Why a kustomization does not render, of what its program says: without the marks of a log, and the file that is missing or the
-/// address that does not answer, rather than everything that was tried with it. And what to do, where that is clear.
-fn reason(said: &str) -> (String, Option<String>) {
-    let said = said.trim();
-    let quoted = said.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
+/// Extracts why a kustomization does not render from the renderer's stderr: without log prefixes, and only the missing
+/// file or unreachable address rather than every attempt. Also returns a hint, if the fix is clear.
+fn reason(stderr: &str) -> (String, Option<String>) {
+    let stderr = stderr.trim();
+    let quoted = stderr.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
     // Several lines are between angle brackets.
-    let several = said.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
-    let said = quoted.as_deref().or(several).unwrap_or(said);
-    let missing = said.split_once("open ").and_then(|(_, rest)| rest.split_once(": no such file or directory"));
-    let unanswered = said.split_once("Get \"").and_then(|(_, rest)| rest.split_once("\": "));
-    let unknown = said.split_once("unknown field \"").and_then(|(_, rest)| rest.split_once('"'));
+    let several = stderr.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
+    let stderr = quoted.as_deref().or(several).unwrap_or(stderr);
+    let missing = stderr.split_once("open ").and_then(|(_, rest)| rest.split_once(": no such file or directory"));
+    let unanswered = stderr.split_once("Get \"").and_then(|(_, rest)| rest.split_once("\": "));
+    let unknown = stderr.split_once("unknown field \"").and_then(|(_, rest)| rest.split_once('"'));
     match (missing, unanswered, unknown) {
         (Some((file, _)), ..) => (format!("it refers to {file}, which does not exist"), None),
         (_, Some((address, rest)), _) => {
@@ -219,10 +222,10 @@ fn reason(said: &str) -> (String, Option<String>) {
         }
         (_, _, Some((field, _))) => {
             let meant = suggest::closest(field, FIELDS).map(|meant| format!("did you mean `{meant}`?"));
-            let advice = meant.unwrap_or_else(|| "take it out, or mend its name".to_owned());
+            let advice = meant.unwrap_or_else(|| "remove it, or correct its name".to_owned());
             (format!("kustomize knows no field `{field}`"), Some(advice))
         }
-        _ => (said.trim_start_matches("Error: ").to_owned(), None),
+        _ => (stderr.trim_start_matches("Error: ").to_owned(), None),
     }
 }
 
@@ -250,15 +253,15 @@ const FIELDS: [&str; 20] = [
     "helmCharts",
 ];
 
-/// Why an address cannot be fetched, of what the library for it says; and what to do.
-fn unanswered_for(said: &str) -> (&str, Option<&'static str>) {
+/// Why an address cannot be fetched, from the HTTP client's error message; and a hint.
+fn unanswered_for(message: &str) -> (&str, Option<&'static str>) {
     let known = [
-        ("lookup ", "its host cannot be found", "mend the address, or see whether this machine is online"),
-        ("connection refused", "nobody listens there", "mend the address, or see whether its server runs"),
-        ("i/o timeout", "no answer comes", "see whether this machine may connect to it, or needs a proxy"),
+        ("lookup ", "its host cannot be found", "correct the address, or see whether this machine is online"),
+        ("connection refused", "the connection was refused", "correct the address, or see whether its server runs"),
+        ("i/o timeout", "the connection timed out", "see whether this machine may connect to it, or needs a proxy"),
     ];
-    let known = known.into_iter().find(|(part, ..)| said.contains(part));
-    known.map_or((said, None), |(_, why, advice)| (why, Some(advice)))
+    let known = known.into_iter().find(|(part, ..)| message.contains(part));
+    known.map_or((message, None), |(_, why, advice)| (why, Some(advice)))
 }
 
 #[cfg(test)]
@@ -266,8 +269,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn why_a_kustomization_does_not_render_is_said_without_noise() {
-        for (said, told, advice) in [
+    fn render_errors_are_reduced_to_their_cause() {
+        for (stderr, expected, advice) in [
             (
                 r#"E1220 12:55:09.6 23405 run.go:72] "command failed" err="accumulating resources: accumulation err='accumulating resources from 'a.yaml': open /x/a.yaml: no such file or directory': must build at directory""#,
                 "it refers to /x/a.yaml, which does not exist",
@@ -286,18 +289,18 @@ mod tests {
             (
                 "Error: invalid Kustomization: json: unknown field \"foo\"",
                 "kustomize knows no field `foo`",
-                Some("take it out, or mend its name"),
+                Some("remove it, or correct its name"),
             ),
             (
                 "E1221 07:39:52.7 26038 run.go:72] \"command failed\" err=<\n\taccumulating resources: accumulation err='accumulating \
                  resources from 'https://example.com/a.yaml': Get \"https://example.com/a.yaml\": dial tcp: lookup example.com: no such \
                  host': failed to run git\n\t: exit status 128\n >",
                 "it refers to https://example.com/a.yaml, which cannot be fetched: its host cannot be found",
-                Some("mend the address, or see whether this machine is online"),
+                Some("correct the address, or see whether this machine is online"),
             ),
             ("Error: no matches for Id Deployment.v1.apps/api\n", "no matches for Id Deployment.v1.apps/api", None),
         ] {
-            assert_eq!(reason(said), (told.to_owned(), advice.map(str::to_owned)));
+            assert_eq!(reason(stderr), (expected.to_owned(), advice.map(str::to_owned)));
         }
     }
 
@@ -314,26 +317,26 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_overlay_that_is_not_there_is_bad_input() {
-        let trouble = render(Path::new("/nonexistent/overlay"), None).await.unwrap_err();
-        assert_eq!(trouble.message, "the overlay /nonexistent/overlay does not exist");
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
+    async fn a_missing_overlay_is_invalid_input() {
+        let error = render(Path::new("/nonexistent/overlay"), None).await.unwrap_err();
+        assert_eq!(error.message, "the overlay /nonexistent/overlay does not exist");
+        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
     }
 
     #[tokio::test]
-    async fn a_manifest_that_is_no_text_is_bad_input() {
+    async fn a_non_utf8_manifest_is_invalid_input() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), b"\xff\xfea\0:\0").unwrap();
-        let trouble = render(file.path(), None).await.unwrap_err();
-        assert!(trouble.message.ends_with("it is no text in UTF-8"), "{trouble}");
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
+        let error = render(file.path(), None).await.unwrap_err();
+        assert!(error.message.ends_with("it is not UTF-8 text"), "{error}");
+        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
     }
 
     #[tokio::test]
     async fn a_document_that_is_no_object_is_named() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), "apiVersion: v1\nkind: ConfigMap\n---\nfoo: 1\n").unwrap();
-        let trouble = render(file.path(), None).await.unwrap_err();
-        assert!(trouble.message.ends_with("document 2 is no Kubernetes object"), "{trouble}");
+        let error = render(file.path(), None).await.unwrap_err();
+        assert!(error.message.ends_with("document 2 is not a Kubernetes object"), "{error}");
     }
 }

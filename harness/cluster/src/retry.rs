@@ -1,10 +1,9 @@
-//! Requests that an API server could not serve just then are sent again, and counted: throttled ones (429), failed ones
-//! (5xx), and those that no answer came to.
+//! Retries and counts API requests that were throttled (429), failed (5xx) or got no response.
 //!
-//! Only what may be done twice is sent again after a failure, since nobody knows how far it came; what was throttled was
-//! not begun. A refused eviction is an answer: the budget spoke, and whoever asked must hear it.
+//! After a failure only idempotent requests are retried, since the request may have taken effect; a throttled one has
+//! not. An eviction refused by a disruption budget is a result, and is returned to the caller.
 
-use crate::access::said;
+use crate::access::error_message;
 use http::{Method, Request, Response, StatusCode};
 use kube::client::{Body, UpgradeConnectionError};
 use std::collections::BTreeMap;
@@ -13,16 +12,16 @@ use std::time::Duration;
 use tower::BoxError;
 use tower::retry::Policy;
 
-/// How often a request is sent again.
+/// The maximum number of retries.
 const TIMES: u32 = 5;
 
-/// The pause before the first repetition; it doubles with each.
+/// The pause before the first retry; it doubles with each.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The longest pause, whatever the server asks for.
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 
-/// What went wrong with requests to one API server. Clones share it.
+/// Retry statistics for one API server. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct RetryStats(Arc<Mutex<BTreeMap<String, u64>>>);
 
@@ -32,15 +31,15 @@ impl RetryStats {
         *counts.entry(what.to_owned()).or_default() += 1;
     }
 
-    /// What there was since this was asked last, in words; `None` for nothing.
+    /// Summarizes and resets the counts; `None` if there are none.
     pub fn take_summary(&self) -> Option<String> {
         let counts = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
-        let told: Vec<String> = counts.iter().map(|(what, count)| format!("{what}: {count}")).collect();
-        (!told.is_empty()).then(|| format!("requests that the API server did not serve at once: {}", told.join(", ")))
+        let parts: Vec<String> = counts.iter().map(|(what, count)| format!("{what}: {count}")).collect();
+        (!parts.is_empty()).then(|| format!("requests that the API server did not serve at once: {}", parts.join(", ")))
     }
 }
 
-/// How one request may be sent again.
+/// The retry state of one request.
 #[derive(Clone, Default)]
 pub struct RetryPolicy {
     pub retry_stats: RetryStats,
@@ -61,7 +60,7 @@ enum Reply {
     Nothing,
 }
 
-/// What the statistics call a reply that throttled a request or says that it failed; `None` for any other.
+/// The statistics key for a throttled or failed request; `None` for any other reply.
 fn counted_as(path: &str, reply: Reply) -> Option<String> {
     match reply {
         Reply::Nothing => Some("no answer".to_owned()),
@@ -71,13 +70,13 @@ fn counted_as(path: &str, reply: Reply) -> Option<String> {
     }
 }
 
-/// Whether it may be sent again, though it may have been served.
+/// Whether a request is idempotent, and so may be retried even if it was served.
 fn may_be_repeated(method: &Method, path: &str) -> bool {
     let starts_something = ["/exec", "/attach", "/portforward", "/eviction"].iter().any(|end| path.ends_with(end));
     !starts_something && [Method::GET, Method::PUT, Method::PATCH, Method::DELETE].contains(method)
 }
 
-/// How long to wait before it is sent again; `None` where it is not.
+/// The delay before a retry; `None` if the request is not retried.
 fn pause(method: &Method, path: &str, reply: Reply, asked: Option<Duration>, sent: u32) -> Option<Duration> {
     counted_as(path, reply)?;
     let was_not_begun = reply == Reply::Status(429);
@@ -87,10 +86,10 @@ fn pause(method: &Method, path: &str, reply: Reply, asked: Option<Duration>, sen
     Some(asked.unwrap_or(FIRST_PAUSE * 2_u32.pow(sent)).min(LONGEST_PAUSE))
 }
 
-/// Does again what may be done twice, as often as a request is sent again, where a stream broke under it.
+/// Retries an idempotent operation whose stream broke, with the same limit as for requests.
 ///
 /// # Errors
-/// What it came to otherwise, or the last time.
+/// The operation was refused, or its last attempt failed.
 pub async fn over_broken_streams<T, F>(retry_stats: &RetryStats, mut run: impl FnMut() -> F) -> Result<T, String>
 where
     F: Future<Output = Result<T, Interrupted>>,
@@ -106,23 +105,23 @@ where
     }
 }
 
-/// Why something over a stream did not come to its end.
+/// Why an operation over a stream did not complete.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Interrupted {
-    /// The server did not begin it.
+    /// The server refused to start it.
     Refused(String),
-    /// Nobody knows how far it came.
+    /// The stream broke; the operation may have partly run.
     StreamBroke(String),
 }
 
 impl Interrupted {
-    /// Why there is no stream. What the server said is its answer, also when it speaks for a node.
+    /// Classifies a failure to open a stream. An error response is a refusal, even one relayed from a node.
     pub fn not_begun(error: &kube::Error) -> Self {
         match error {
             kube::Error::Api(_) | kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(_)) => {
-                Self::Refused(said(error))
+                Self::Refused(error_message(error))
             }
-            _ => Self::StreamBroke(said(error)),
+            _ => Self::StreamBroke(error_message(error)),
         }
     }
 
@@ -184,7 +183,7 @@ mod tests {
     const PODS: &str = "/api/v1/namespaces/n/pods";
 
     #[test]
-    fn what_may_be_done_twice_and_what_was_not_begun_is_sent_again() {
+    fn idempotent_and_throttled_requests_are_retried() {
         for (method, path, reply, is_repeated) in [
             (Method::GET, PODS, Status(200), false),
             (Method::GET, PODS, Status(404), false),
@@ -204,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn pauses_grow_unless_the_server_asks_for_one_and_come_to_an_end() {
+    fn backoff_grows_honours_retry_after_and_is_bounded() {
         let after = |asked, sent| pause(&Method::GET, PODS, Status(429), asked, sent);
         assert_eq!(after(None, 0), Some(Duration::from_millis(100)));
         assert_eq!(after(None, 3), Some(Duration::from_millis(800)));
@@ -230,7 +229,7 @@ mod tests {
         (response.status().as_u16(), asked.load(Ordering::SeqCst), retry_stats.take_summary())
     }
 
-    /// How often something is done whose stream breaks so many times, and what it comes to.
+    /// Runs an operation whose stream breaks `breaks` times. Returns the attempts, the result and the statistics.
     async fn over(breaks: u32, last: Result<u8, Interrupted>) -> (u32, Result<u8, String>, Option<String>) {
         let (retry_stats, mut done) = (RetryStats::default(), 0);
         let reply = over_broken_streams(&retry_stats, || {
@@ -244,8 +243,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_broken_stream_is_survived_and_counted_and_a_refusal_is_an_answer() {
-        let told = "requests that the API server did not serve at once: broken streams: 2".to_owned();
-        assert_eq!(over(2, Ok(1)).await, (3, Ok(1), Some(told)));
+        let summary = "requests that the API server did not serve at once: broken streams: 2".to_owned();
+        assert_eq!(over(2, Ok(1)).await, (3, Ok(1), Some(summary)));
         let refused = Err(Interrupted::Refused("no such pod".to_owned()));
         assert_eq!(over(0, refused).await, (1, Err("no such pod".to_owned()), None));
         let (done, reply, _) = over(100, Ok(1)).await;
@@ -254,8 +253,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn throttled_and_failed_requests_are_survived_and_counted() {
-        let told = "requests that the API server did not serve at once: 429: 1, 503: 2".to_owned();
-        assert_eq!(answered(Method::GET, &[503, 429, 503, 200]).await, (200, 4, Some(told)));
+        let summary = "requests that the API server did not serve at once: 429: 1, 503: 2".to_owned();
+        assert_eq!(answered(Method::GET, &[503, 429, 503, 200]).await, (200, 4, Some(summary)));
         assert_eq!(answered(Method::GET, &[200]).await, (200, 1, None));
         assert_eq!(answered(Method::POST, &[500]).await.1, 1);
         assert_eq!(answered(Method::GET, &[500]).await.1, 1 + TIMES);

@@ -1,8 +1,8 @@
-//! Asks the API server what somebody may do.
+//! Queries a user's permissions with SubjectAccessReviews.
 //!
-//! It answers for all of its authorizers, and for all roles and bindings. A list of rules would leave out what is decided elsewhere.
+//! A review covers all authorizers, roles and bindings. A list of rules would miss decisions made elsewhere.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::Error;
 use gauntlet_core::permissions::{Answer, Question, Request};
@@ -10,10 +10,10 @@ use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessRevie
 use kube::Api;
 use kube::api::PostParams;
 
-/// Questions asked at once.
+/// The number of concurrent reviews.
 const AT_ONCE: usize = 16;
 
-/// Who is asked about.
+/// The subject of a review.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct User {
     name: String,
@@ -28,7 +28,7 @@ impl User {
         Self { name: format!("system:serviceaccount:{namespace}:{name}"), groups }
     }
 
-    /// Somebody to whom nobody has given any rights.
+    /// A user without any granted permissions.
     pub fn stranger() -> Self {
         Self { name: "gauntlet:stranger".to_owned(), groups: vec![] }
     }
@@ -37,16 +37,17 @@ impl User {
 /// Whether the user may do that.
 ///
 /// # Errors
-/// The API server does not say.
+/// The review failed or has no status.
 pub async fn is_allowed(access: &Access, user: &User, request: &Request) -> Result<bool, Error> {
     let api: Api<SubjectAccessReview> = Api::all(access.client.clone());
     let answer = api.create(&PostParams::default(), &review(user, request)).await;
-    let answer =
-        answer.map_err(|error| Error::harness(format!("cannot ask what {} may do: {}", user.name, said(&error))))?;
+    let answer = answer.map_err(|error| {
+        Error::harness(format!("cannot check the permissions of {}: {}", user.name, error_message(&error)))
+    })?;
     let status = answer.status;
-    status
-        .map(|status| status.allowed)
-        .ok_or_else(|| Error::harness(format!("cannot ask what {} may do: the API server gave no answer", user.name)))
+    status.map(|status| status.allowed).ok_or_else(|| {
+        Error::harness(format!("cannot check the permissions of {}: the API server gave no answer", user.name))
+    })
 }
 
 /// The answers to all of these questions, in their order.
@@ -91,7 +92,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn an_account_is_asked_about_with_the_groups_that_its_token_has() {
+    fn an_account_is_reviewed_with_its_token_groups() {
         let request = Request::new("create", "pods/exec", "bank");
         let spec = serde_json::to_value(review(&User::account("shop", "clerk"), &request)).unwrap()["spec"].clone();
         let attributes =

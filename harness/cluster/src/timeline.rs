@@ -1,4 +1,4 @@
-//! What pods and event objects amount to, for the timeline of a run: pure.
+//! Pure conversions of pods and Kubernetes events to entries of a run's timeline.
 
 use crate::view::Snapshot;
 use gauntlet_core::timeline::{KubernetesEvent, PodSeen, PodState};
@@ -14,7 +14,7 @@ pub fn pods(snapshot: &Snapshot) -> Pods {
     seen.map(|seen| ((seen.namespace.clone(), seen.pod.clone()), seen)).collect()
 }
 
-/// What is to be told when `before` became `now`.
+/// The pods that changed or were deleted between `before` and `now`.
 pub fn changed(before: &Pods, now: &Pods) -> Vec<PodSeen> {
     let gone = before.iter().filter(|(key, seen)| !now.contains_key(*key) && seen.state != PodState::Gone);
     let gone = gone.map(|(_, seen)| PodSeen { state: PodState::Gone, detail: None, ..seen.clone() });
@@ -27,7 +27,7 @@ fn pod_seen(pod: &Pod) -> PodSeen {
     let containers = status.container_statuses.unwrap_or_default();
     let init = status.init_container_statuses.unwrap_or_default();
     let node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
-    let trouble = init.iter().chain(&containers).find_map(trouble);
+    let problem = init.iter().chain(&containers).find_map(problem);
     let ready = !containers.is_empty() && containers.iter().all(|container| container.ready);
     let running = !containers.is_empty() && containers.iter().all(is_running);
     let state = match status.phase.as_deref() {
@@ -35,14 +35,14 @@ fn pod_seen(pod: &Pod) -> PodSeen {
         Some("Succeeded") => PodState::Succeeded,
         Some("Failed") => PodState::Failed,
         _ if node.is_none() => PodState::Pending,
-        _ if trouble.is_some() => PodState::Failing,
+        _ if problem.is_some() => PodState::Failing,
         _ if ready => PodState::Ready,
         _ if running => PodState::NotReady,
         _ => PodState::Starting,
     };
     let restarts: i32 = containers.iter().map(|container| container.restart_count).sum();
     let restarts = (restarts > 0).then(|| format!("restart {restarts}"));
-    let details: Vec<String> = trouble.into_iter().chain(restarts).collect();
+    let details: Vec<String> = problem.into_iter().chain(restarts).collect();
     PodSeen {
         namespace: pod.namespace().unwrap_or_default(),
         pod: pod.name_any(),
@@ -56,8 +56,8 @@ fn is_running(container: &ContainerStatus) -> bool {
     container.state.as_ref().is_some_and(|state| state.running.is_some())
 }
 
-/// Why a container does not run, where that is more than that it has just not started yet.
-fn trouble(container: &ContainerStatus) -> Option<String> {
+/// Why a container is not running, unless it simply has not started yet.
+fn problem(container: &ContainerStatus) -> Option<String> {
     let state = container.state.as_ref()?;
     if let Some(waiting) = &state.waiting {
         let reason = waiting.reason.clone().unwrap_or_default();
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn only_changes_are_told_and_a_pod_goes_once() {
+    fn only_changes_and_deletions_are_reported() {
         let seen = |state| PodSeen { namespace: "n".into(), pod: "p".into(), node: None, state, detail: None };
         let of = |state| Pods::from([(("n".to_owned(), "p".to_owned()), seen(state))]);
         assert_eq!(changed(&Pods::new(), &of(PodState::Ready)), [seen(PodState::Ready)]);

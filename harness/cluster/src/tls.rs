@@ -1,5 +1,5 @@
-//! Certificates made anew for every run. Their keys exist in memory and in the cluster's secrets, nowhere else; those of the
-//! authorities in memory alone.
+//! Certificates generated for each run. Their keys exist only in memory and in the cluster's Secrets; the authorities'
+//! keys only in memory.
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::prerequisites::{Authority, Certificate, KeyUsage, TlsKey};
@@ -18,10 +18,10 @@ pub struct Issuer {
 
 impl Issuer {
     /// # Errors
-    /// No key could be made.
+    /// Key generation failed.
     pub fn new(authority: &Authority) -> Result<Self, Error> {
         Self::named(&authority.common_name)
-            .with_context(|| format!("cannot make the authority `{}`", authority.name.value))
+            .with_context(|| format!("cannot create the certificate authority `{}`", authority.name.value))
     }
 
     fn named(common_name: &str) -> Result<Self, rcgen::Error> {
@@ -35,12 +35,12 @@ impl Issuer {
     /// The data of the certificate's secret, in PEM.
     ///
     /// # Errors
-    /// A name that no certificate can carry, or no key could be made.
+    /// A name is invalid in a certificate, or key generation failed.
     pub fn issue(&self, certificate: &Certificate) -> Result<BTreeMap<String, String>, Error> {
         self.issue_with(certificate, |_| {})
     }
 
-    /// The same, of a certificate that expired at the end of the year 2000.
+    /// Like [`Issuer::issue`], but the certificate expired at the end of the year 2000.
     ///
     /// # Errors
     /// As [`Issuer::issue`].
@@ -56,7 +56,7 @@ impl Issuer {
         certificate: &Certificate,
         change: impl FnOnce(&mut CertificateParams),
     ) -> Result<BTreeMap<String, String>, Error> {
-        let doing = || format!("cannot make the certificate of `{}`", certificate.secret.value);
+        let doing = || format!("cannot issue the certificate of `{}`", certificate.secret.value);
         let mut params = CertificateParams::new(certificate.dns_names.clone()).with_context(doing)?;
         params.distinguished_name.push(DnType::CommonName, &certificate.common_name);
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyEncipherment];
@@ -74,7 +74,7 @@ impl Issuer {
     }
 }
 
-/// Who signed which certificate of a run. Clones share what they know, and the keys go with the last of them.
+/// The issuer of each certificate of a run. Clones share this state, and the keys are dropped with the last clone.
 #[derive(Clone, Default)]
 pub struct Signers {
     /// By the certificate in PEM.
@@ -87,10 +87,10 @@ struct Signed {
 }
 
 impl Signers {
-    /// As [`Issuer::issue`], and remembers it.
+    /// As [`Issuer::issue`], and records the issuer.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Issuer::issue`].
     pub(crate) fn issue(
         &self,
         issuer: &Arc<Issuer>,
@@ -104,7 +104,7 @@ impl Signers {
         Ok(data)
     }
 
-    /// The data of the same secret with a certificate that has expired; `None` where somebody else signed the certificate.
+    /// The data of the same secret with an expired certificate; `None` if the certificate was not issued here.
     ///
     /// # Errors
     /// As [`Issuer::issue`].
@@ -117,7 +117,7 @@ impl Signers {
 /// The certificate and the key of a client, in PEM, signed by an authority that no server knows.
 ///
 /// # Errors
-/// No key could be made.
+/// Key generation failed.
 pub fn client_of_other_authority() -> Result<(String, String), Error> {
     let make = || {
         let authority = Issuer::named("Another authority")?;
@@ -130,7 +130,7 @@ pub fn client_of_other_authority() -> Result<(String, String), Error> {
         let signed = params.signed_by(&key, &authority.issuer)?;
         Ok::<_, rcgen::Error>((signed.pem(), key.serialize_pem()))
     };
-    make().with_context(|| "cannot make a certificate of another authority")
+    make().with_context(|| "cannot issue a certificate from another authority")
 }
 
 fn purpose(usage: KeyUsage) -> ExtendedKeyUsagePurpose {
@@ -147,7 +147,7 @@ mod tests {
     use x509_parser::pem::parse_x509_pem;
 
     #[test]
-    fn only_who_signed_a_certificate_makes_one_like_it_that_has_expired() {
+    fn only_certificates_issued_here_can_be_reissued_as_expired() {
         let authority: Authority = yaml::parse("a", "{name: a, commonName: Shop}").unwrap();
         let certificate = "{secret: c, namespace: shop, authority: a, commonName: client, usage: [client]}";
         let certificate: Certificate = yaml::parse("c", certificate).unwrap();

@@ -1,8 +1,8 @@
-//! Tokens (JWT) that a deployment takes for those of its issuer, and such as it must not take.
+//! Tokens (JWT) that a deployment must accept as its issuer's, and flawed ones that it must reject.
 //!
-//! The issuer is no part of a deployment, and only it can sign what its keys verify. So a run has a key of its own, and whoever checks
-//! tokens is deployed with that one in place of the address from which it would get the issuer's. Everything else of its configuration
-//! stays: which requests need a token, of which issuer and for whom. The key exists in memory alone.
+//! The issuer is not part of a deployment, and only it can sign valid tokens. So a run has its own key, and the token
+//! validator is deployed with that key in place of the issuer's JWKS address. The rest of its configuration is
+//! unchanged: which requests need a token, from which issuer and for which audience. The key exists only in memory.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -18,10 +18,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// Longer than any run takes.
 const VALID_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Those who check tokens forgive clocks that differ by a minute or so.
+/// How long ago an expired token expired: validators tolerate about a minute of clock skew.
 const EXPIRED_FOR: Duration = Duration::from_secs(3600);
 
-/// How many bytes each of the two numbers has that make up a signature.
+/// The size in bytes of each of a signature's two integers.
 const NUMBER: usize = 32;
 
 /// What is wrong with a token, if anything.
@@ -29,7 +29,7 @@ const NUMBER: usize = 32;
 pub enum Flaw {
     None,
     Expired,
-    /// Somebody else signed it, who claims to be the issuer.
+    /// Signed with another key, but claims the same issuer.
     ForeignSignature,
     OtherIssuer,
     OtherAudience,
@@ -38,26 +38,26 @@ pub enum Flaw {
 /// A key that signs tokens.
 pub struct Keys(KeyPair);
 
-/// That of this process: all clusters of a run are deployed with it.
+/// This process's key: all clusters of a run are deployed with it.
 static OWN: LazyLock<Result<Keys, String>> = LazyLock::new(|| Keys::new().map_err(|error| error.message));
 
-/// The key that deployments of this process take for that of the issuer.
+/// The key that this process's deployments trust as the issuer's.
 ///
 /// # Errors
-/// None could be made.
+/// Key generation failed.
 pub fn own() -> Result<&'static Keys, Error> {
     OWN.as_ref().map_err(Error::harness)
 }
 
 impl Keys {
     /// # Errors
-    /// No key could be made.
+    /// Key generation failed.
     pub fn new() -> Result<Self, Error> {
         let pair = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256);
-        pair.map(Self).with_context(|| "cannot make a key for tokens".to_owned())
+        pair.map(Self).with_context(|| "cannot generate a key for tokens".to_owned())
     }
 
-    /// What an issuer publishes: a JSON Web Key Set.
+    /// The public key as a JSON Web Key Set.
     pub fn published(&self) -> String {
         // An uncompressed point: a byte that says so, and its two coordinates.
         let point = &self.0.der_bytes()[1..];
@@ -90,7 +90,7 @@ impl Keys {
     }
 }
 
-/// What a token says, with times in seconds.
+/// A token's claims, with times in seconds.
 fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
     let until = if flaw == Flaw::Expired { now.saturating_sub(EXPIRED_FOR) } else { now + VALID_FOR };
     let issuer = if flaw == Flaw::OtherIssuer { "https://other.invalid" } else { check.issuer.as_str() };
@@ -103,8 +103,8 @@ fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
     claims
 }
 
-/// A signature as tokens have it: its two numbers alone, each with all of its bytes. It is made as a sequence of two integers in DER,
-/// which are as short as they can be, and begin with a zero where they would be negative without.
+/// Converts a DER signature to the JWS form: two fixed-width integers. DER integers are as short as possible, with a
+/// leading zero where they would otherwise be negative.
 fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
     let [0x30, _, numbers @ ..] = der else { return None };
     let (mut rest, mut plain) = (numbers, [0; 2 * NUMBER]);
@@ -119,8 +119,8 @@ fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
     Some(plain)
 }
 
-/// The objects, where whoever checks tokens has `published` in place of the address of its issuer's keys. Only those are changed that run
-/// the program which is to check them, and not a stand-in.
+/// The objects, with `published` in place of the JWKS address in each token validator's configuration. Only validators
+/// that run the real program, not a stand-in, are changed.
 pub fn trusting(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
     for check in checked(deployment) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
@@ -146,7 +146,7 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
     objects.iter().filter(has_it).map(name).collect()
 }
 
-/// What is promised of tokens and checked by a program that runs.
+/// The token checks whose enforcing program really runs.
 pub fn checked(deployment: Deployment<'_>) -> impl Iterator<Item = &TokenCheck> {
     deployment.tokens().filter(move |check| {
         let promise = deployment.contract.promise(check.promise.as_str());
@@ -158,19 +158,19 @@ fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
     object.get_mut("data").and_then(Value::as_object_mut).into_iter().flat_map(|data| data.values_mut())
 }
 
-/// A configuration of Envoy with these keys in place of those at an address; `None` where it does not get any there. It is written as
-/// JSON, which is YAML too.
+/// An Envoy configuration with these keys in place of those at `address`; `None` if it fetches none from there. The
+/// result is JSON, which is also YAML.
 fn with_keys(text: &Value, address: &str, published: &str) -> Option<String> {
     let text = text.as_str().filter(|text| text.contains(REMOTE) && text.contains(address))?;
     let mut configuration: Value = yaml::parse("configuration", text).ok()?;
     (replace(&mut configuration, address, published) > 0).then(|| format!("{configuration:#}"))
 }
 
-/// Where `envoy.filters.http.jwt_authn` has the address of keys, and where keys themselves.
+/// The fields of `envoy.filters.http.jwt_authn` for a JWKS address and for inline keys.
 const REMOTE: &str = "remote_jwks";
 const LOCAL: &str = "local_jwks";
 
-/// How many addresses were replaced.
+/// Replaces the address by the inline keys. Returns the number of replacements.
 fn replace(value: &mut Value, address: &str, published: &str) -> usize {
     let is_it = value[REMOTE]["http_uri"]["uri"] == address;
     match value {

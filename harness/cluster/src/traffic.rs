@@ -1,10 +1,10 @@
-//! What can be asked of the network of a cluster: faults of its traffic, and hosts outside that it reaches.
+//! Types for a cluster's network: traffic faults and reachable external hosts.
 
 pub use embedded_traffic::{Counters, Effect, Party, TrafficFault};
 pub use gauntlet_core::node_agent::Dialled;
 use std::net::IpAddr;
 
-/// A host that is not the cluster's, which pods reach where policies allow it.
+/// A host outside the cluster, which pods can reach if policies allow it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OutsideHost {
     /// `outside`, or `metadata` for the cloud's metadata service.

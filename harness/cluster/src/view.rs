@@ -1,6 +1,6 @@
 //! The live state of a cluster: kept up to date by watches, waited on by conditions over it.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::progress::{Progress, Waiting};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -35,7 +35,7 @@ pub struct View {
     budgets: Store<PodDisruptionBudget>,
     nodes: Store<Node>,
     changed: watch::Receiver<u64>,
-    /// Ends the watches when the view is dropped.
+    /// Stops the watches when the view is dropped.
     _watches: JoinSet<()>,
 }
 
@@ -54,7 +54,7 @@ pub struct Snapshot {
 }
 
 impl View {
-    /// Starts the watches. What is there already shows once the first lists are in, which conditions simply await.
+    /// Starts the watches. Existing objects appear once the initial lists have arrived, which conditions wait for.
     pub fn of(access: &Access) -> Self {
         let client = &access.client;
         let (changes, changed) = watch::channel(0);
@@ -88,7 +88,7 @@ impl View {
         }
     }
 
-    /// The first lists are in: from here on an object that does not show does not exist.
+    /// Waits for the initial lists: from then on, an object that is not in the view does not exist.
     pub async fn complete(&self) {
         // The writers live as long as the view, so waiting for them cannot fail.
         let _ = tokio::join!(
@@ -104,10 +104,10 @@ impl View {
         );
     }
 
-    /// Whether the watches show what the API has just now: each that was interrupted goes on in its own time.
+    /// Checks that the watches have caught up with the API: each interrupted watch resumes on its own schedule.
     ///
     /// # Errors
-    /// What is behind, or what the API said.
+    /// A watch is behind, or an API request failed.
     pub async fn check_current(&self, access: &Access) -> Result<(), String> {
         let client = &access.client;
         tokio::try_join!(
@@ -129,8 +129,8 @@ impl View {
         self.changed.clone()
     }
 
-    /// Waits until `condition` gives a value; what it gives instead is what was last seen. It is asked at every change, and
-    /// once a second, since it may be about time.
+    /// Waits until `condition` returns a value; its error is the last seen state. It is evaluated at every change, and
+    /// once a second because it may depend on time.
     ///
     /// # Errors
     /// The deadline passed: what was awaited, and what was last seen.
@@ -144,7 +144,7 @@ impl View {
         let mut value = None;
         let mut is_met = |snapshot: &Snapshot| condition(snapshot).map(|found| value = Some(found));
         self.until_met(what, deadline, progress, &mut is_met).await?;
-        value.ok_or_else(|| Error::harness(format!("nothing came of waiting for {what}")))
+        value.ok_or_else(|| Error::harness(format!("waiting for {what} gave no result")))
     }
 
     /// Compiled once, and not with every condition.
@@ -180,14 +180,14 @@ impl View {
     }
 }
 
-/// How the harness watches: a server ends such a watch after 20 s, and one that says nothing for 25 s is begun anew, so that
-/// a connection that has died silently is noticed before a wait on it is given up.
+/// The harness's watch configuration: the server closes a watch after 20 s, and one that is silent for 25 s is
+/// restarted, so that a dead connection is noticed before a wait on it times out.
 pub fn watches() -> watcher::Config {
     watcher::Config::default().timeout(20)
 }
 
-/// Pauses between the tries of a watch that fails: each is twice as long as the one before, up to 5 s. An API server that was away is
-/// noticed soon, since that is what a run waits for then.
+/// Exponential backoff for a failing watch, capped at 5 s so that a restarted API server, which the run is then waiting
+/// for, is noticed soon.
 struct Pauses(Duration);
 
 impl Pauses {
@@ -218,7 +218,7 @@ where
 {
     let kind = ApiResource::erase::<K>(&());
     let api: Api<DynamicObject> = Api::all_with(client.clone(), &kind);
-    let listed = api.list(&ListParams::default()).await.map_err(|error| said(&error))?;
+    let listed = api.list(&ListParams::default()).await.map_err(|error| error_message(&error))?;
     let listed: BTreeSet<_> = listed.items.iter().map(|object| (object.uid(), object.resource_version())).collect();
     let shown: BTreeSet<_> = store.state().iter().map(|object| (object.uid(), object.resource_version())).collect();
     if listed == shown { Ok(()) } else { Err(format!("the watch of {} is behind", kind.plural)) }
@@ -277,7 +277,7 @@ mod tests {
     use std::convert::Infallible;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// A server that lists no pod and then says nothing, however long it is watched.
+    /// A server that lists no pods and then sends nothing on any watch.
     fn silent(watched: Arc<AtomicUsize>) -> kube::Client {
         let service = tower::service_fn(move |request: http::Request<Body>| {
             let is_watch = request.uri().query().is_some_and(|query| query.contains("watch=true"));
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_watch_that_goes_quiet_is_begun_anew() {
+    async fn a_silent_watch_is_restarted() {
         let watched = Arc::new(AtomicUsize::new(0));
         let (changed, _keep) = watch::channel(0);
         let mut tasks = JoinSet::new();

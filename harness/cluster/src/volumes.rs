@@ -1,6 +1,6 @@
 //! Claims of StatefulSets, and their replicas.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use gauntlet_core::Error;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -11,23 +11,24 @@ use serde_json::json;
 /// How many replicas a StatefulSet is to have.
 ///
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn replicas(access: &Access, namespace: &str, stateful_set: &str) -> Result<i32, Error> {
     let api: Api<StatefulSet> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get(stateful_set).await;
-    let found = found.map_err(|e| Error::harness(format!("cannot get StatefulSet {stateful_set}: {}", said(&e))))?;
+    let found =
+        found.map_err(|e| Error::harness(format!("cannot get StatefulSet {stateful_set}: {}", error_message(&e))))?;
     Ok(found.spec.and_then(|spec| spec.replicas).unwrap_or(1))
 }
 
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn scale(access: &Access, namespace: &str, stateful_set: &str, replicas: i32) -> Result<(), Error> {
     let api: Api<StatefulSet> = Api::namespaced(access.client.clone(), namespace);
     let patch = Patch::Merge(json!({"spec": {"replicas": replicas}}));
     api.patch_scale(stateful_set, &PatchParams::default(), &patch)
         .await
         .map(drop)
-        .map_err(|e| Error::harness(format!("cannot scale {stateful_set} to {replicas}: {}", said(&e))))
+        .map_err(|e| Error::harness(format!("cannot scale {stateful_set} to {replicas}: {}", error_message(&e))))
 }
 
 /// Names of the claims that a pod mounts.
@@ -36,14 +37,14 @@ pub fn claims_of(pod: &Pod) -> Vec<String> {
     volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.clone())).collect()
 }
 
-/// The uid and phase of a claim; `None` when it is not there.
+/// The uid and phase of a claim; `None` if it does not exist.
 ///
 /// # Errors
-/// What the API said.
+/// The API request failed.
 pub async fn claim(access: &Access, namespace: &str, name: &str) -> Result<Option<(String, String)>, Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get_opt(name).await;
-    let found = found.map_err(|e| Error::harness(format!("cannot get claim {name}: {}", said(&e))))?;
+    let found = found.map_err(|e| Error::harness(format!("cannot get claim {name}: {}", error_message(&e))))?;
     Ok(found.map(|claim| {
         let phase = claim.status.as_ref().and_then(|status| status.phase.clone()).unwrap_or_default();
         (claim.uid().unwrap_or_default(), phase)
@@ -51,12 +52,12 @@ pub async fn claim(access: &Access, namespace: &str, name: &str) -> Result<Optio
 }
 
 /// # Errors
-/// What the API said; a claim that is not there is deleted.
+/// The API request failed. A missing claim counts as deleted.
 pub async fn delete_claim(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     match api.delete(name, &DeleteParams::default()).await {
         Ok(_) => Ok(()),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot delete claim {name}: {}", said(&error)))),
+        Err(error) => Err(Error::harness(format!("cannot delete claim {name}: {}", error_message(&error)))),
     }
 }

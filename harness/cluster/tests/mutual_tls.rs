@@ -61,7 +61,7 @@ async fn nats_answers_only_the_right_certificate_on_its_routes_too() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn names_that_the_certificate_of_nats_lacks_are_told_with_those_that_it_has() {
+async fn a_nats_name_mismatch_reports_the_presented_names() {
     require(&["nats-server"]);
     let nats = Nats::cluster(3);
     let attempt = Attempt {
@@ -79,5 +79,5 @@ async fn names_that_the_certificate_of_nats_lacks_are_told_with_those_that_it_ha
 live_test::main![
     redis_answers_only_the_right_certificate_on_its_bus_too,
     nats_answers_only_the_right_certificate_on_its_routes_too,
-    names_that_the_certificate_of_nats_lacks_are_told_with_those_that_it_has,
+    a_nats_name_mismatch_reports_the_presented_names,
 ];

@@ -1,4 +1,4 @@
-//! What is wrong where an API server cannot be used: a sentence for each cause, and what to do about it.
+//! Explains why an API server cannot be used: a message and a hint for each cause.
 
 use gauntlet_core::problem::Problem;
 use gauntlet_core::{Error, Redactor, yaml};
@@ -9,14 +9,14 @@ use std::path::Path;
 use x509_parser::pem::parse_x509_pem;
 use x509_parser::time::ASN1Time;
 
-/// What libraries say of a connection, what that means, and what to do about it, before the name of the kubeconfig.
+/// Known connection errors: the library's text, its meaning, and a hint, to which the kubeconfig's name is appended.
 const KNOWN: [(&str, &str, &str); 11] = [
     (
         "Connection refused",
-        "nobody listens there (connection refused)",
-        "start the cluster, or mend the port of `server`",
+        "nothing is listening there (connection refused)",
+        "start the cluster, or fix the port of `server`",
     ),
-    ("failed to lookup address", "there is no host of that name", "mend the address `server`"),
+    ("failed to lookup address", "there is no host of that name", "fix the address `server`"),
     (
         "certificate expired",
         "its certificate has expired",
@@ -38,8 +38,8 @@ const KNOWN: [(&str, &str, &str); 11] = [
     ("InvalidContentType", "it does not speak TLS", "if the address is right, begin `server` with http://"),
     (
         "expected value at line 1",
-        "what answers there is no Kubernetes API",
-        "log in if a proxy asks for it, or mend the address `server`",
+        "the server is not a Kubernetes API server",
+        "log in if a proxy asks for it, or fix the address `server`",
     ),
     (
         "EOF while parsing a value at line 1 column 0",
@@ -50,7 +50,7 @@ const KNOWN: [(&str, &str, &str); 11] = [
 
 const UNKNOWN_AUTHORITY: &str = "its certificate is not signed by an authority that the kubeconfig names";
 
-/// What comes of a request without TLS to a server that speaks it.
+/// Errors caused by a plain HTTP request to a TLS server.
 const NEEDS_TLS: [&str; 4] = [
     "Connection reset",
     "HTTP request to an HTTPS server",
@@ -58,30 +58,30 @@ const NEEDS_TLS: [&str; 4] = [
     "invalid HTTP version",
 ];
 
-/// How the refusal of a client's certificate is told: by the API, or by TLS.
+/// Errors that indicate a rejected client certificate, from the API or from TLS.
 const REFUSES_CLIENT: [&str; 2] = ["(401", "fatal alert"];
 
 const HTML: &str = "it answers with an HTML page, as a proxy or load balancer does";
 
-/// What the client gives as the reason where an answer is not of Kubernetes.
+/// The reason that the client sets when a response is not from Kubernetes.
 pub const NOT_KUBERNETES: &str = "Failed to parse error data";
 
-/// Why an API server cannot be used, and what to do about it, before the name of the kubeconfig. `said` is the innermost error,
-/// `expired` the end of the client certificate where that has passed.
-pub fn explain(server: &str, said: &str, expired: Option<&str>) -> Option<(String, &'static str)> {
-    let tells = |texts: &[&str]| texts.iter().any(|text| said.contains(text));
-    if let Some(date) = expired.filter(|_| tells(&REFUSES_CLIENT)) {
+/// Why an API server cannot be used, and a hint, to which the kubeconfig's name is appended. `cause` is the innermost
+/// error; `expired` is the client certificate's expiry date, if that has passed.
+pub fn explain(server: &str, cause: &str, expired: Option<&str>) -> Option<(String, &'static str)> {
+    let mentions = |texts: &[&str]| texts.iter().any(|text| cause.contains(text));
+    if let Some(date) = expired.filter(|_| mentions(&REFUSES_CLIENT)) {
         return Some((format!("the client certificate expired on {date}"), "renew `client-certificate-data`"));
     }
-    if server.starts_with("http://") && tells(&NEEDS_TLS) {
+    if server.starts_with("http://") && mentions(&NEEDS_TLS) {
         return Some(("it seems to speak TLS only".to_owned(), "begin `server` with https://"));
     }
-    if said.contains(HTML) {
+    if cause.contains(HTML) {
         let hint =
-            "see whether the API servers behind it run and whether it wants a login, or mend the address `server`";
-        return Some((said.to_owned(), hint));
+            "see whether the API servers behind it run and whether it wants a login, or fix the address `server`";
+        return Some((cause.to_owned(), hint));
     }
-    let &(_, why, hint) = KNOWN.iter().find(|(says, ..)| said.contains(says))?;
+    let &(_, why, hint) = KNOWN.iter().find(|(says, ..)| cause.contains(says))?;
     Some((why.to_owned(), hint))
 }
 
@@ -94,8 +94,8 @@ pub fn foreign(code: u16, text: &str) -> String {
     }
 }
 
-/// Why there are no credentials. Arguments and output of the program that gives them may hold secrets: only the last line of its
-/// messages is told, redacted.
+/// Explains why there are no credentials. The credential program's arguments and output may hold secrets, so only the
+/// last line of its stderr is reported, redacted.
 pub fn no_credentials(error: &AuthError, program: Option<&ExecConfig>) -> Error {
     let command = program.and_then(|program| program.command.as_deref());
     let name =
@@ -111,27 +111,28 @@ pub fn no_credentials(error: &AuthError, program: Option<&ExecConfig>) -> Error 
             let messages = String::from_utf8_lossy(&out.stderr);
             let last = messages.lines().map(str::trim).rfind(|line| !line.is_empty());
             let why = last.map_or_else(|| out.status.to_string(), |line| Redactor::default().text(line));
-            Error::input(format!("{name} failed: {why}")).hint("log in with it again, and see that it works by itself")
+            Error::input(format!("{name} failed: {why}"))
+                .hint("log in with it again, and check that it works on its own")
         }
-        AuthError::AuthExecParse(_) => Error::input(format!("{name} printed something else than credentials"))
+        AuthError::AuthExecParse(_) => Error::input(format!("{name} printed something other than credentials"))
             .hint("it has to print an ExecCredential as JSON, and nothing else"),
         other => Error::input(other.to_string()),
     }
 }
 
-/// Why a kubeconfig cannot be used, and what to do about it. It holds secrets, so that no part of it is quoted.
+/// Explains why a kubeconfig cannot be used, with a hint. The file holds secrets, so no part of it is quoted.
 pub fn bad_kubeconfig(path: &Path, error: &KubeconfigError) -> Error {
     let file = path.display().to_string();
     let bad = |why: &str, hint: &str| Error::input(format!("cannot use the kubeconfig {file}: {why}")).hint(hint);
     let unusable = |key: &str, why: &dyn std::fmt::Display| {
-        bad(&format!("its `{key}` cannot be used: {why}"), "get a new kubeconfig from whoever runs the cluster")
+        bad(&format!("its `{key}` cannot be used: {why}"), "get a new kubeconfig from the cluster's administrator")
     };
     match error {
         KubeconfigError::ReadConfig(why, _) if why.kind() == ErrorKind::NotFound => {
             bad("it does not exist", "name another file with --kubeconfig")
         }
         KubeconfigError::ReadConfig(why, _) if why.kind() == ErrorKind::InvalidData => {
-            bad("it is no text in UTF-8", "save it as one, or name another file with --kubeconfig")
+            bad("it is not UTF-8 text", "save it as UTF-8, or name another file with --kubeconfig")
         }
         KubeconfigError::ReadConfig(why, _) => bad(&why.to_string(), "name another file with --kubeconfig"),
         KubeconfigError::Parse(error) => {
@@ -139,28 +140,28 @@ pub fn bad_kubeconfig(path: &Path, error: &KubeconfigError) -> Error {
             let message = Redactor::default().text(&problem.message);
             let problem = Problem { message, ..problem };
             Error::input(format!("cannot use the kubeconfig {problem}"))
-                .hint("mend it there, or name another file with --kubeconfig")
+                .hint("fix the file, or name another file with --kubeconfig")
         }
         KubeconfigError::MissingClusterUrl => {
             bad("the cluster of its context has no `server`", "set it to the URL of the API server: https://HOST:PORT")
         }
         KubeconfigError::ParseClusterUrl(why) => {
-            bad(&format!("its `server` is no URL: {why}"), "write it as https://HOST:PORT")
+            bad(&format!("its `server` is not a URL: {why}"), "write it as https://HOST:PORT")
         }
         KubeconfigError::ParseProxyUrl(why) => {
-            bad(&format!("its `proxy-url` is no URL: {why}"), "write it as http://HOST:PORT")
+            bad(&format!("its `proxy-url` is not a URL: {why}"), "write it as http://HOST:PORT")
         }
         KubeconfigError::LoadClusterOfContext(name) => {
-            bad(&format!("it has no cluster called `{name}`"), "mend `cluster` in the context")
+            bad(&format!("it has no cluster called `{name}`"), "fix `cluster` in the context")
         }
         KubeconfigError::LoadCertificateAuthority(why) => unusable("certificate-authority", why),
         KubeconfigError::LoadClientCertificate(why) => unusable("client-certificate", why),
         KubeconfigError::LoadClientKey(why) => unusable("client-key", why),
-        other => bad(&other.to_string(), "see what kubectl makes of it: kubectl config view"),
+        other => bad(&other.to_string(), "check it with: kubectl config view"),
     }
 }
 
-/// When a certificate in PEM expired, if it has by `now`.
+/// The expiry date of a PEM certificate, if it has expired by `now`.
 pub fn expired(pem: &[u8], now: ASN1Time) -> Option<String> {
     let (_, pem) = parse_x509_pem(pem).ok()?;
     let end = pem.parse_x509().ok()?.validity().not_after;
@@ -175,30 +176,30 @@ mod tests {
     use std::process::{ExitStatus, Output};
 
     #[test]
-    fn every_cause_has_a_sentence_and_something_to_do() {
+    fn every_cause_has_a_message_and_a_hint() {
         let (https, http) = ("https://there:6443/", "http://there:6443/");
         let page = foreign(503, "<html><body>No server is available</body></html>");
         let date = Some("Jan  1 00:00:00 2020 +00:00");
-        for (server, said, expired, why, hint) in [
+        for (server, cause, expired, why, hint) in [
             (https, "EOF while parsing a value at line 1 column 0", None, "login page", "log in"),
             (https, page.as_str(), None, "load balancer does (503)", "behind it"),
             (https, "Unauthorized (401 Unauthorized)", date, "expired on Jan  1", "renew"),
             (https, "received fatal alert: CertificateExpired", date, "expired on Jan  1", "renew"),
             (https, "invalid peer certificate: Expired", None, "has expired", "renew"),
-            (https, "Connection refused (os error 111)", date, "nobody listens", "start the cluster"),
+            (https, "Connection refused (os error 111)", date, "nothing is listening", "start the cluster"),
             (http, "Connection reset by peer (os error 104)", None, "TLS", "https://"),
             (http, "Client sent an HTTP request to an HTTPS server. (400)", None, "TLS", "https://"),
         ] {
-            let (found, advice) = explain(server, said, expired).expect(said);
-            assert!(found.contains(why) && advice.contains(hint), "{said}: {found}; {advice}");
+            let (found, advice) = explain(server, cause, expired).expect(cause);
+            assert!(found.contains(why) && advice.contains(hint), "{cause}: {found}; {advice}");
         }
-        for said in ["Connection reset by peer (os error 104)", "Unauthorized (401 Unauthorized)"] {
-            assert_eq!(explain(https, said, None), None);
+        for cause in ["Connection reset by peer (os error 104)", "Unauthorized (401 Unauthorized)"] {
+            assert_eq!(explain(https, cause, None), None);
         }
     }
 
     #[tokio::test]
-    async fn a_kubeconfig_that_cannot_be_used_is_told_in_words_without_its_secrets() {
+    async fn unusable_kubeconfig_is_explained_without_its_secrets() {
         let config = |server: &str| {
             format!(
                 "apiVersion: v1\nkind: Config\ncurrent-context: c\nusers: [{{name: u, user: {{token: hunter2}}}}]\n\
@@ -209,9 +210,9 @@ mod tests {
         let path = folder.path().join("config");
         for (text, why, hint) in [
             (None, "config: it does not exist", "--kubeconfig"),
-            (Some(b"\xff\x00\xfe".to_vec()), "config: it is no text in UTF-8", "save it"),
-            (Some(b"token: hunter2\nusers: 3\n".to_vec()), "config:2:8: a list is expected here", "mend it there"),
-            (Some(config("server: 'https://a b'").into()), "its `server` is no URL", "https://HOST:PORT"),
+            (Some(b"\xff\x00\xfe".to_vec()), "config: it is not UTF-8 text", "save it"),
+            (Some(b"token: hunter2\nusers: 3\n".to_vec()), "config:2:8: a list is expected here", "fix the file"),
+            (Some(config("server: 'https://a b'").into()), "its `server` is not a URL", "https://HOST:PORT"),
             (Some(config("").into()), "has no `server`", "https://HOST:PORT"),
         ] {
             if let Some(text) = text {
@@ -225,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_others_are_told_without_their_html() {
+    fn non_kubernetes_errors_omit_their_html() {
         for (text, expected) in [
             ("404 page not found\n", "404 page not found (500)"),
             ("", "an empty answer (500)"),
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_credential_program_is_named_and_its_output_is_not_told() {
+    fn credential_program_is_named_and_its_output_is_hidden() {
         let program = |hint: Option<&str>| ExecConfig {
             command: Some("aws".to_owned()),
             install_hint: hint.map(str::to_owned),
@@ -262,14 +263,14 @@ mod tests {
             ),
             (run(""), None, "`aws` failed: exit status: 255", "log in"),
         ] {
-            let told = no_credentials(&error, Some(&program(install)));
-            assert!(told.message.ends_with(why) && told.hints[0].contains(hint), "{told:?}");
-            assert!(!format!("{told:?}").contains("hunter2"), "{told:?}");
+            let explained = no_credentials(&error, Some(&program(install)));
+            assert!(explained.message.ends_with(why) && explained.hints[0].contains(hint), "{explained:?}");
+            assert!(!format!("{explained:?}").contains("hunter2"), "{explained:?}");
         }
     }
 
     #[test]
-    fn a_certificate_that_has_expired_is_told_with_its_date() {
+    fn expired_certificate_is_reported_with_its_date() {
         let mut params = rcgen::CertificateParams::default();
         params.not_after = rcgen::date_time_ymd(2020, 1, 1);
         let pem = params.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap().pem();

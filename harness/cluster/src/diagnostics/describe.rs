@@ -1,10 +1,10 @@
-//! What is worth knowing of all the objects, in words: as `kubectl describe` would say it, in one place.
+//! A text summary of the collected objects, similar to `kubectl describe`.
 
 use super::objects::Found;
 use serde_json::Value;
 use std::fmt::Write as _;
 
-/// Nodes, workloads, pods, budgets and claims; for pods everything that is not as it should be.
+/// Summarizes nodes, workloads, pods, disruption budgets and claims, with details of unhealthy pods.
 pub fn summary(found: &Found) -> String {
     let parts = [
         section("Nodes", found.of("nodes").map(node)),
@@ -27,7 +27,7 @@ fn section(title: &str, lines: impl Iterator<Item = String>) -> String {
     if lines.is_empty() { String::new() } else { format!("{title}\n{}\n", lines.concat()) }
 }
 
-/// `namespace/name`, or the name alone of what is the cluster's.
+/// `namespace/name`, or just the name of a cluster-scoped object.
 fn name(object: &Value) -> String {
     let metadata = &object["metadata"];
     let name = metadata["name"].as_str().unwrap_or_default();
@@ -42,21 +42,21 @@ fn text<'a>(object: &'a Value, field: &str) -> &'a str {
     object[field].as_str().unwrap_or_default()
 }
 
-/// Conditions that are not as `good` says, with their reasons.
+/// The conditions that `good` rejects, with their reasons.
 fn conditions(object: &Value, good: impl Fn(&str, &str) -> bool) -> String {
     let bad = list(object, "/status/conditions").filter(|c| !good(text(c, "type"), text(c, "status")));
-    let told = bad.map(|c| {
+    let lines = bad.map(|c| {
         let (kind, status, reason) = (text(c, "type"), text(c, "status"), text(c, "reason"));
         format!("    {kind} is {status} since {}: {reason} {}\n", text(c, "lastTransitionTime"), text(c, "message"))
     });
-    told.collect()
+    lines.collect()
 }
 
 fn node(node: &Value) -> String {
     let taints = list(node, "/spec/taints").map(|taint| format!("{}:{}", text(taint, "key"), text(taint, "effect")));
     let taints: Vec<String> = taints.collect();
     let info = &node["status"]["nodeInfo"];
-    let mut told = format!(
+    let mut out = format!(
         "  {} kubelet {}, {}, {}",
         name(node),
         text(info, "kubeletVersion"),
@@ -64,20 +64,20 @@ fn node(node: &Value) -> String {
         text(info, "kernelVersion")
     );
     if node["spec"]["unschedulable"] == true {
-        told.push_str(", cordoned");
+        out.push_str(", cordoned");
     }
     if !taints.is_empty() {
-        let _ = write!(told, ", taints {}", taints.join(" "));
+        let _ = write!(out, ", taints {}", taints.join(" "));
     }
     let good = |kind: &str, status: &str| if kind == "Ready" { status == "True" } else { status == "False" };
-    format!("{told}\n{}", conditions(node, good))
+    format!("{out}\n{}", conditions(node, good))
 }
 
 fn workload(workload: &Value) -> String {
     let status = &workload["status"];
     let number = |field: &str| status[field].as_u64().unwrap_or(0);
     let wanted = workload["spec"]["replicas"].as_u64().or(status["desiredNumberScheduled"].as_u64());
-    let told = match wanted {
+    let counts = match wanted {
         Some(wanted) => {
             let ready = number("readyReplicas").max(number("numberReady"));
             format!(
@@ -88,41 +88,41 @@ fn workload(workload: &Value) -> String {
         None => format!("{} active, {} succeeded, {} failed", number("active"), number("succeeded"), number("failed")),
     };
     let good = |kind: &str, status: &str| (status == "True") != kind.contains("Fail");
-    format!("  {}: {told}\n{}", name(workload), conditions(workload, good))
+    format!("  {}: {counts}\n{}", name(workload), conditions(workload, good))
 }
 
 fn pod(pod: &Value) -> String {
     let status = &pod["status"];
-    let mut told = format!("  {} {} on {}", name(pod), text(status, "phase"), text(&pod["spec"], "nodeName"));
-    let _ = write!(told, ", address {}", text(status, "podIP"));
+    let mut out = format!("  {} {} on {}", name(pod), text(status, "phase"), text(&pod["spec"], "nodeName"));
+    let _ = write!(out, ", address {}", text(status, "podIP"));
     for field in ["reason", "message"] {
         if let Some(why) = status[field].as_str() {
-            let _ = write!(told, ", {why}");
+            let _ = write!(out, ", {why}");
         }
     }
     if let Some(at) = pod["metadata"]["deletionTimestamp"].as_str() {
-        let _ = write!(told, ", to be gone since {at}");
+        let _ = write!(out, ", terminating since {at}");
     }
-    told.push('\n');
+    out.push('\n');
     for statuses in ["/status/initContainerStatuses", "/status/containerStatuses", "/status/ephemeralContainerStatuses"]
     {
-        told.extend(list(pod, statuses).map(container));
+        out.extend(list(pod, statuses).map(container));
     }
     let good = |_: &str, status: &str| status == "True";
     if text(status, "phase") != "Succeeded" {
-        told.push_str(&conditions(pod, good));
+        out.push_str(&conditions(pod, good));
     }
-    told
+    out
 }
 
 fn container(container: &Value) -> String {
     let ready = if container["ready"] == true { "ready" } else { "not ready" };
     let restarts = container["restartCount"].as_u64().unwrap_or(0);
-    let mut told = format!("    {}: {ready}, {}", text(container, "name"), state(&container["state"]));
+    let mut out = format!("    {}: {ready}, {}", text(container, "name"), state(&container["state"]));
     if restarts > 0 {
-        let _ = write!(told, ", {restarts} restarts, before: {}", state(&container["lastState"]));
+        let _ = write!(out, ", {restarts} restarts, before: {}", state(&container["lastState"]));
     }
-    format!("{told}, image {}\n", text(container, "imageID"))
+    format!("{out}, image {}\n", text(container, "imageID"))
 }
 
 fn state(state: &Value) -> String {
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_as_it_should_be_is_said_and_the_rest_is_short() {
+    fn summary_details_only_unhealthy_state() {
         let node = json!({"metadata": {"name": "n1"}, "spec": {"unschedulable": true, "taints": [{"key": "k", "effect": "NoSchedule"}]},
             "status": {"nodeInfo": {"kubeletVersion": "v1"}, "conditions": [
                 {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown", "message": "silent", "lastTransitionTime": "t"},
@@ -201,7 +201,7 @@ mod tests {
                 "state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}},
                 "lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled", "finishedAt": "t1"}}}],
                 "conditions": [{"type": "Ready", "status": "False", "reason": "ContainersNotReady"}, {"type": "PodScheduled", "status": "True"}]}});
-        let told = summary(&found(&[("nodes", node), ("pods", pod)]));
+        let out = summary(&found(&[("nodes", node), ("pods", pod)]));
         for expected in [
             "n1 kubelet v1",
             "cordoned, taints k:NoSchedule",
@@ -210,20 +210,20 @@ mod tests {
             "db: not ready, waiting: CrashLoopBackOff back-off, 2 restarts, before: ended 137 at t1: OOMKilled",
             "Ready is False",
         ] {
-            assert!(told.contains(expected), "{expected:?} is not in\n{told}");
+            assert!(out.contains(expected), "{expected:?} is not in\n{out}");
         }
-        assert!(!told.contains("MemoryPressure") && !told.contains("PodScheduled"), "{told}");
+        assert!(!out.contains("MemoryPressure") && !out.contains("PodScheduled"), "{out}");
     }
 
     #[test]
-    fn events_are_in_order_whichever_api_they_came_by() {
+    fn events_of_both_apis_are_sorted_together() {
         let old = json!({"lastTimestamp": "2026-01-01T00:00:02Z", "type": "Warning", "reason": "Killing", "message": "b", "count": 3,
             "involvedObject": {"kind": "Pod", "name": "db-0"}});
         let new = json!({"eventTime": "2026-01-01T00:00:01.5Z", "type": "Normal", "reason": "Scheduled", "note": "a",
             "regarding": {"kind": "Pod", "name": "db-0"}});
-        let told = events(&found(&[("events", old), ("events", new)]));
+        let out = events(&found(&[("events", old), ("events", new)]));
         assert_eq!(
-            told,
+            out,
             "2026-01-01T00:00:01.5Z Normal Pod db-0 Scheduled: a\n2026-01-01T00:00:02Z Warning Pod db-0 Killing: b (3 times)\n"
         );
     }

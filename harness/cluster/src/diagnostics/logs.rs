@@ -1,15 +1,15 @@
-//! What containers wrote: the present instance of each and, where it was restarted, the one before.
+//! Container logs: of the current instance and, after a restart, the previous one.
 
 use super::sink::{Keep, Sink};
-use super::{Scope, Task, absent};
+use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// One log of each container and instance, those that are not ready first.
+/// One task per container and instance, unready containers first.
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     for pod in pods {
-        for (container, why) in absent::never_started(pod) {
+        for (container, why) in not_running::never_started(pod) {
             let (namespace, pod) = (pod.namespace().unwrap_or_default(), pod.name_any());
             sink.missing(format!("no log of {namespace}/{pod}/{container}"), format!("it never started ({why})"));
         }
@@ -49,7 +49,7 @@ struct Container {
     ready: bool,
 }
 
-/// Containers that ever started, of whatever sort.
+/// The init, regular and ephemeral containers that ever started.
 fn containers(pod: &Pod) -> Vec<Container> {
     let status = pod.status.clone().unwrap_or_default();
     let all = [status.init_container_statuses, status.container_statuses, status.ephemeral_container_statuses];

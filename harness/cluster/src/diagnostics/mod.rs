@@ -1,31 +1,31 @@
-//! Everything a person needs to find a cause: objects, events, logs of every container, what the nodes and stores say of
-//! themselves, and what pods see of the network.
+//! Collects what is needed to find a cause: objects, events, all container logs, the status of nodes and stores, and
+//! the network as pods see it.
 //!
-//! Nothing is written that has not been redacted; everything is collected at once, within a deadline and a bound of size;
-//! what could not be had is named.
+//! Everything is redacted before it is written. Collection is concurrent and limited in time and size. Anything that
+//! could not be collected is listed.
 //!
-//! - [`sink`]: the files
+//! - [`sink`]: writing the files
 //! - [`objects`]: every object of every kind
-//! - [`describe`]: what is worth knowing of them, in words
-//! - [`logs`]: what containers wrote; [`gone`]: those of pods that are about to be gone
-//! - [`stores`]: what Redis and NATS say of themselves
-//! - [`absent`]: what does not run and cannot be asked; [`versions`]: which releases all of it was
+//! - [`describe`]: a text summary of the objects
+//! - [`logs`]: container logs; [`deleted_pod_logs`]: logs of pods that are about to be deleted
+//! - [`stores`]: the status that Redis and NATS report
+//! - [`not_running`]: why pods are not running; [`versions`]: versions of programs, nodes and images
 //! - [`network`]: names, addresses and routes as pods see them
 
-mod absent;
+mod deleted_pod_logs;
 mod describe;
-mod gone;
 mod logs;
 mod network;
+mod not_running;
 mod objects;
 mod sink;
 mod stores;
 mod versions;
 
-pub use gone::keep_logs;
+pub use deleted_pod_logs::keep_logs;
 pub use sink::{Bounds, Collected, Missing};
 
-use crate::access::{Access, RUN_LABEL, said};
+use crate::access::{Access, RUN_LABEL, error_message};
 use crate::provider::Cluster;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
@@ -42,20 +42,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-/// How many things are asked for at once: enough to be quick, few enough not to disturb what is looked at.
+/// The number of concurrent requests: enough to be quick, few enough not to disturb the system.
 const AT_ONCE: usize = 8;
 
-/// What is looked at.
+/// What diagnostics are collected from.
 #[derive(Clone, Copy)]
 pub struct Scope<'a> {
     pub cluster: &'a dyn Cluster,
     pub deployment: Deployment<'a>,
     /// The run's id.
     pub run: &'a str,
-    /// Those of the run.
+    /// The run's namespaces.
     pub namespaces: &'a BTreeSet<String>,
     pub redactor: &'a Redactor,
-    /// Of the programs of the run, by name.
+    /// The versions of the run's programs, by name.
     pub versions: &'a BTreeMap<String, String>,
 }
 
@@ -65,7 +65,7 @@ impl Scope<'_> {
     }
 }
 
-/// One thing to collect, by the name that says that it is missing.
+/// One item to collect. Its name is reported if it does not finish.
 struct Task<'a> {
     name: String,
     work: BoxFuture<'a, ()>,
@@ -77,7 +77,7 @@ impl<'a> Task<'a> {
     }
 }
 
-/// Collects diagnostics into a folder. Goes on whatever fails and returns what could not be had.
+/// Collects diagnostics into a folder. Continues past errors and returns what is missing.
 pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collected {
     let sink = match Sink::new(folder, scope.redactor, bounds) {
         Ok(sink) => sink,
@@ -89,7 +89,7 @@ pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collect
             sink.missing("the secrets to redact", problem);
         }
         let found = objects::all(scope, &sink).await;
-        // Before anything is written, logs above all: what an object holds as a secret, a log may repeat.
+        // Before anything is written, especially logs: a log may repeat a secret from an object.
         scope.redactor.learn(found.listed.iter().flat_map(|listed| &listed.objects));
         sink.text("summary.txt", &describe::summary(&found), Keep::Beginning);
         sink.text("events.txt", &describe::events(&found), Keep::End);
@@ -123,7 +123,7 @@ pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collect
     sink.finish()
 }
 
-/// What only this kind of cluster can tell: its log, and the rules of its network; and which releases all of it was.
+/// Collects provider-specific diagnostics (the cluster's log and network rules) and the versions.
 async fn own_view(scope: Scope<'_>, found: &Found, sink: &Sink<'_>) {
     let diagnostics = scope.cluster.diagnostics().await;
     if let Some(log) = diagnostics.log {
@@ -131,22 +131,23 @@ async fn own_view(scope: Scope<'_>, found: &Found, sink: &Sink<'_>) {
     }
     match diagnostics.network_rules {
         Some(Ok(rules)) => sink.text("network/cluster.txt", &rules, Keep::Beginning),
-        None => sink.missing("the rules of the network", "only the nodes know them, and we are on none"),
-        Some(Err(trouble)) => sink.missing("the rules of the cluster's network", trouble),
+        None => sink
+            .missing("the rules of the network", "they can only be read on the nodes, and Gauntlet has no agent there"),
+        Some(Err(problem)) => sink.missing("the rules of the cluster's network", problem),
     }
     let cluster = match scope.access().client.apiserver_version().await {
         Ok(version) => format!("kubernetes {}, {}", version.git_version, version.platform),
         Err(error) => {
-            sink.missing("the version of the cluster", said(&error));
-            "kubernetes of a version that it did not tell".to_owned()
+            sink.missing("the version of the cluster", error_message(&error));
+            "kubernetes, version unknown".to_owned()
         }
     };
     let contract = format!("{cluster}\ncontract {}", scope.deployment.contract.name.value);
     sink.text("versions.txt", &versions::text(scope.versions, &contract, found), Keep::Beginning);
 }
 
-/// Makes secrets in some namespaces known, so that nothing tells them: values of Secrets, and what stands as a secret in
-/// ConfigMaps and pods.
+/// Registers the secrets in these namespaces with the redactor: values of Secrets, and secret values in ConfigMaps and
+/// pods.
 ///
 /// # Errors
 /// They cannot be listed.
@@ -164,20 +165,21 @@ pub async fn learn_secrets(access: &Access, redactor: &Redactor, namespaces: &BT
 async fn listed(access: &Access, namespace: &str, kind: &ApiResource) -> Result<Vec<Value>, String> {
     let api: Api<DynamicObject> = Api::namespaced_with(access.client.clone(), namespace, kind);
     let list = api.list(&ListParams::default()).await;
-    let list = list.map_err(|error| format!("cannot list {} in {namespace}: {}", kind.plural, said(&error)))?;
-    // The items of a list do not say what they are, and the redactor goes by that.
+    let list =
+        list.map_err(|error| format!("cannot list {} in {namespace}: {}", kind.plural, error_message(&error)))?;
+    // List items have no `kind`, which the redactor needs.
     let types = Some(TypeMeta { api_version: kind.api_version.clone(), kind: kind.kind.clone() });
     let typed = list.items.into_iter().map(|object| DynamicObject { types: types.clone(), ..object });
     Ok(typed.filter_map(|object| serde_json::to_value(object).ok()).collect())
 }
 
-/// Namespaces that a run has made, for clients among others.
+/// The namespaces that a run created, including those for clients.
 ///
 /// # Errors
-/// What the API said, where they cannot be listed.
+/// The namespaces cannot be listed.
 pub async fn namespaces_of(access: &Access, run: &str) -> Result<Vec<String>, String> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let list = api.list(&ListParams::default().labels(&format!("{RUN_LABEL}={run}"))).await;
-    let list = list.map_err(|error| said(&error))?;
+    let list = list.map_err(|error| error_message(&error))?;
     Ok(list.items.iter().map(ResourceExt::name_any).collect())
 }

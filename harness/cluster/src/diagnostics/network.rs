@@ -2,7 +2,7 @@
 
 use super::objects::Found;
 use super::sink::{Keep, Sink};
-use super::{Scope, Task, absent};
+use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -11,10 +11,10 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// Names that every pod resolves, at most.
+/// The maximum number of names that each pod resolves.
 const NAMES: usize = 24;
 
-/// Works with the tools of any small image; what is not there is left out.
+/// Works with the tools of any small image; missing tools are skipped.
 const SCRIPT: &str = r##"
 echo "# resolv.conf"; cat /etc/resolv.conf
 echo "# addresses"; ip address 2>/dev/null || cat /proc/net/fib_trie
@@ -27,13 +27,13 @@ wait
 echo "# connections"; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null
 "##;
 
-/// One file of each pod that runs; the others are missing.
+/// One file per running pod; other pods are reported as missing.
 pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let names = names(found);
     for pod in pods {
-        // Nobody asks one that has done its work.
+        // Completed pods are not reported as missing.
         let is_done = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded");
-        if let (Some(why), false) = (absent::not_running(pod), is_done) {
+        if let (Some(why), false) = (not_running::not_running(pod), is_done) {
             let name = format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
             sink.missing(format!("the network as {name} sees it"), why);
         }
@@ -52,14 +52,14 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
                     let why = [output.stderr.trim(), "its image has no shell"].into_iter().find(|why| !why.is_empty());
                     sink.missing(format!("the network as {place} sees it"), why.unwrap_or_default());
                 }
-                Err(trouble) => sink.missing(format!("the network as {place} sees it"), trouble),
+                Err(error) => sink.missing(format!("the network as {place} sees it"), error),
             }
         })
     });
     each.collect()
 }
 
-/// The API server and every Service, as pods of other namespaces call them.
+/// The DNS names of the API server and every Service, as used from other namespaces.
 fn names(found: &Found) -> Vec<String> {
     let name = |service: &Value| {
         let metadata = &service["metadata"];

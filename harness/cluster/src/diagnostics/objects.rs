@@ -1,8 +1,8 @@
-//! Every object of every kind in the namespaces that matter, and of the cluster.
+//! Collects all objects of every kind in the run's namespaces, and cluster-scoped objects.
 
 use super::sink::Sink;
 use super::{AT_ONCE, Scope, Task};
-use crate::access::{RUN_LABEL, said};
+use crate::access::{RUN_LABEL, error_message};
 use futures::StreamExt;
 use kube::api::{Api, DynamicObject, ListParams};
 use kube::discovery::{ApiResource, Scope as Reach, verbs};
@@ -11,13 +11,13 @@ use serde_json::Value;
 /// Kinds that change with every heartbeat or repeat others.
 const UNINTERESTING: [&str; 2] = ["Lease", "ComponentStatus"];
 
-/// The place of what is in no namespace.
+/// The `place` of cluster-scoped objects.
 const CLUSTER: &str = "cluster";
 
-/// Kinds that decide what becomes of everybody's pods.
-const OF_EVERYBODY: [&str; 5] = ["Node", "StorageClass", "IngressClass", "PriorityClass", "RuntimeClass"];
+/// Cluster-scoped kinds that affect all pods.
+const SHARED_KINDS: [&str; 5] = ["Node", "StorageClass", "IngressClass", "PriorityClass", "RuntimeClass"];
 
-/// A kind in a place.
+/// The objects of one kind in one namespace, or at cluster scope.
 pub struct Listed {
     /// A namespace, or `cluster`.
     pub place: String,
@@ -26,7 +26,7 @@ pub struct Listed {
     pub objects: Vec<Value>,
 }
 
-/// All that was found.
+/// All collected objects.
 #[derive(Default)]
 pub struct Found {
     pub listed: Vec<Listed>,
@@ -39,13 +39,13 @@ impl Found {
     }
 }
 
-/// Lists everything; what cannot be listed is missing.
+/// Lists all objects. Kinds that cannot be listed are reported as missing.
 pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
     let client = &scope.access().client;
     let kinds = match scope.access().kinds().await {
         Ok(kinds) => kinds,
         Err(error) => {
-            sink.missing("cannot discover kinds", said(&error));
+            sink.missing("cannot discover kinds", error_message(&error));
             return Found::default();
         }
     };
@@ -77,7 +77,7 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
             Some(Listed { place, plural, objects })
         }
         Err(error) => {
-            sink.missing(format!("cannot list {} in {place}", resource.plural), said(&error));
+            sink.missing(format!("cannot list {} in {place}", resource.plural), error_message(&error));
             None
         }
     });
@@ -85,12 +85,12 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
     Found { listed: listed.into_iter().flatten().filter(|listed| !listed.objects.is_empty()).collect() }
 }
 
-/// Whether something that is in no namespace has to do with the run. On a cluster with other users most of it is theirs.
+/// Whether a cluster-scoped object is relevant to the run. On a shared cluster most belong to other users.
 fn concerns(scope: Scope<'_>, kind: &str, object: &Value) -> bool {
-    let is_ours = object["metadata"]["labels"][RUN_LABEL] == scope.run;
+    let is_of_run = object["metadata"]["labels"][RUN_LABEL] == scope.run;
     let claimed_from = object["spec"]["claimRef"]["namespace"].as_str();
-    let holds_ours = kind == "PersistentVolume" && claimed_from.is_some_and(|of| scope.namespaces.contains(of));
-    !scope.access().is_shared || OF_EVERYBODY.contains(&kind) || is_ours || holds_ours
+    let is_claimed_by_run = kind == "PersistentVolume" && claimed_from.is_some_and(|of| scope.namespaces.contains(of));
+    !scope.access().is_shared || SHARED_KINDS.contains(&kind) || is_of_run || is_claimed_by_run
 }
 
 /// Writes a file for each kind and place.

@@ -9,24 +9,24 @@ use std::time::Duration;
 
 const NO_ROOM: &str = "there is no room for them";
 
-/// How much diagnostics there may be, and how long collecting it may take.
+/// Size and time limits for collecting diagnostics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bounds {
-    /// Bytes of one file.
+    /// Maximum bytes per file.
     pub file: usize,
-    /// Bytes of all of them.
+    /// Maximum bytes in total.
     pub all: usize,
     pub within: Duration,
 }
 
 impl Bounds {
-    /// All files together may have that many bytes.
+    /// Limits for a total size of `all` bytes.
     pub fn of_bytes(all: usize) -> Self {
         Self { file: (all / 16).max(64 * 1024).min(all), all, within: Duration::from_secs(90) }
     }
 }
 
-/// Which part of a text is worth more where not all of it can be kept.
+/// Which end of a text to keep when it is truncated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keep {
     Beginning,
@@ -52,7 +52,7 @@ impl Display for Missing {
     }
 }
 
-/// Where diagnostics goes. What is asked for at once may be written at once.
+/// Writes diagnostics files. Safe for concurrent use.
 pub struct Sink<'a> {
     folder: PathBuf,
     redactor: &'a Redactor,
@@ -64,24 +64,24 @@ pub struct Sink<'a> {
 
 impl<'a> Sink<'a> {
     /// # Errors
-    /// The folder cannot be made.
+    /// The folder cannot be created.
     pub fn new(folder: &Path, redactor: &'a Redactor, bounds: Bounds) -> Result<Self, Missing> {
         let made = ["objects", "logs", "stores", "network"].map(|part| std::fs::create_dir_all(folder.join(part)));
         made.into_iter()
             .collect::<Result<(), _>>()
-            .map_err(|error| Missing::new(format!("cannot make {}", folder.display()), error))?;
+            .map_err(|error| Missing::new(format!("cannot create {}", folder.display()), error))?;
         let (left, missing) = (Mutex::new(bounds.all), Mutex::new(vec![]));
         Ok(Self { folder: folder.to_owned(), redactor, file: bounds.file, all: bounds.all, left, missing })
     }
 
-    /// Something could not be had.
+    /// Records an item that could not be collected.
     pub fn missing(&self, what: impl Display, why: impl Display) {
         self.missing.lock().unwrap_or_else(PoisonError::into_inner).push(Missing::new(what, why));
     }
 
     /// Writes a text, or as much of it as there is room for.
     pub fn text(&self, name: &str, text: &str, keep: Keep) {
-        // Before it is cut: half a secret is not recognised.
+        // Redact before truncating: a partial secret would not be recognised.
         let text = self.redactor.text(text);
         let kept = cut(&text, self.room(), keep);
         self.took(name, kept.len(), text.len());
@@ -132,14 +132,14 @@ impl<'a> Sink<'a> {
         }
     }
 
-    /// What was collected and what is missing, which a file says too. Parts of which there is nothing leave no folder.
+    /// Returns the result and writes the missing items to `missing.txt`. Removes empty folders.
     pub fn finish(self) -> Collected {
         let bytes = self.all - self.left.into_inner().unwrap_or_else(PoisonError::into_inner).min(self.all);
         let missing = self.missing.into_inner().unwrap_or_else(PoisonError::into_inner);
         let redacted = |it: &Missing| Missing::new(self.redactor.text(&it.what), self.redactor.text(&it.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {
-            // Fails where something is in it.
+            // Fails if the folder is not empty.
             let _ = std::fs::remove_dir(self.folder.join(part));
         }
         if !missing.is_empty() {
@@ -150,16 +150,16 @@ impl<'a> Sink<'a> {
     }
 }
 
-/// What a collection came to.
+/// The result of collecting diagnostics.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Collected {
-    /// What could not be had.
+    /// The items that could not be collected.
     pub missing: Vec<Missing>,
-    /// How much was written.
+    /// The bytes written.
     pub bytes: usize,
 }
 
-/// Whole lines of a text that fit.
+/// Truncates a text to the whole lines that fit in `room` bytes.
 pub(super) fn cut(text: &str, room: usize, keep: Keep) -> &str {
     if text.len() <= room {
         return text;
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn all_files_together_stay_within_their_bound_and_what_is_left_out_is_named() {
+    fn total_size_is_limited_and_omissions_are_reported() {
         let folder = tempfile::tempdir().unwrap();
         let redactor = Redactor::default();
         let sink = Sink::new(folder.path(), &redactor, bounds(4_000, 10_000)).unwrap();

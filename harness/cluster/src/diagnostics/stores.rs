@@ -1,7 +1,7 @@
-//! What the members of the contract's stores say of themselves.
+//! Collects the status that each member of the contract's stores reports.
 
 use super::sink::{Keep, Sink};
-use super::{Scope, Task, absent};
+use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
 use crate::forward::{self, Port};
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -13,17 +13,17 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
 
-/// Questions to a Redis server.
+/// Status commands for a Redis server.
 const REDIS: [&[&str]; 3] = [&["CLUSTER", "NODES"], &["CLUSTER", "INFO"], &["INFO"]];
 
-/// Questions to a member of etcd, about all of them.
+/// `etcdctl` commands that report on all members.
 const ETCD: [&[&str]; 2] =
     [&["endpoint", "status", "--cluster", "--write-out=table"], &["member", "list", "--write-out=table"]];
 
-/// Paths of a NATS server's monitoring.
+/// Paths of a NATS server's monitoring endpoint.
 const NATS: [&str; 4] = ["/varz", "/jsz?streams=true&consumers=true&config=true", "/routez", "/healthz"];
 
-/// One file of each member.
+/// One file per member.
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let stores =
         scope.deployment.stores().filter_map(|store| Some((store, scope.deployment.workload(&store.workload.value)?)));
@@ -36,15 +36,15 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
         let members: Vec<&Pod> = pods.iter().filter(is_member).collect();
         if workload.kind == WorkloadKind::StatefulSet {
             let replicas = scope.deployment.replicas(workload);
-            for name in absent::without_pod(&workload.name.value, replicas, &members) {
-                sink.missing(format!("what {name} says of itself"), "it has no pod");
+            for name in not_running::without_pod(&workload.name.value, replicas, &members) {
+                sink.missing(format!("the status of {name}"), "it has no pod");
             }
         }
         for pod in members.into_iter().map(ResourceExt::name_any) {
             let name = format!("stores/{}.{pod}.txt", workload.namespace.value);
             let member = Member { scope, store, workload, pod };
             tasks.push(Task::new(name.clone(), async move {
-                sink.text(&name, &member.says(sink).await, Keep::Beginning);
+                sink.text(&name, &member.status_text(sink).await, Keep::Beginning);
             }));
         }
     }
@@ -59,7 +59,7 @@ struct Member<'a> {
 }
 
 impl Member<'_> {
-    async fn says(&self, sink: &Sink<'_>) -> String {
+    async fn status_text(&self, sink: &Sink<'_>) -> String {
         let mut text = String::new();
         let mut answer = |question: String, answer: Result<String, String>| match answer {
             Ok(answer) => {
@@ -74,14 +74,14 @@ impl Member<'_> {
                 }
             }
             StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => {
-                answer("INFO".to_owned(), Err("the contract says no way to ask".to_owned()));
+                answer("INFO".to_owned(), Err("the contract has no `cli` for this store".to_owned()));
             }
             StoreKind::Etcd if !self.store.cli.is_empty() => {
                 for question in ETCD {
                     answer(question.join(" "), self.ask(question).await);
                 }
             }
-            // Their logs say what there is to say, and are collected with those of all pods.
+            // Their logs are sufficient, and are collected with those of all pods.
             StoreKind::Postgres { .. } | StoreKind::Etcd => {}
             StoreKind::NatsJetstream { .. } => {
                 for path in NATS {
@@ -99,7 +99,7 @@ impl Member<'_> {
         match exec::exec(self.scope.access(), place, &command, ANSWERS_WITHIN).await {
             Ok(output) if output.success() => Ok(output.stdout),
             Ok(output) => Err(output.stderr.trim().to_owned()),
-            Err(trouble) => Err(trouble.message),
+            Err(error) => Err(error.message),
         }
     }
 
@@ -108,9 +108,9 @@ impl Member<'_> {
         let number = monitor.ok_or("the contract names no port `monitor`")?.port.value;
         let port = Port { namespace: &self.workload.namespace.value, pod: &self.pod, number };
         let answer = forward::get(self.scope.access(), port, path, ANSWERS_WITHIN).await;
-        answer.map_err(|trouble| trouble.message).map(|answer| match answer.status {
+        answer.map_err(|error| error.message).map(|answer| match answer.status {
             200 => answer.body,
-            // Who is not well says so in what it answers then.
+            // An unhealthy server gives the reason in the body.
             status => format!("status {status}\n{}", answer.body),
         })
     }

@@ -1,32 +1,32 @@
-//! Which releases all of it was: of the programs that were run, the nodes, and every image.
+//! The versions of the run's programs, the nodes, and every image.
 
 use super::objects::Found;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// `programs` are those of the run by name; `cluster` says what the API server is.
+/// `programs` maps the run's programs to their versions; `cluster` describes the API server.
 pub fn text(programs: &BTreeMap<String, String>, cluster: &str, found: &Found) -> String {
-    let mut told = String::from("# programs\n");
+    let mut out = String::from("# programs\n");
     for (name, version) in programs {
-        let _ = writeln!(told, "{name} {version}");
+        let _ = writeln!(out, "{name} {version}");
     }
-    let _ = write!(told, "\n# cluster\n{cluster}\n\n# nodes\n");
+    let _ = write!(out, "\n# cluster\n{cluster}\n\n# nodes\n");
     for node in found.of("nodes") {
         let info = &node["status"]["nodeInfo"];
         let fields = ["kernelVersion", "osImage", "architecture", "containerRuntimeVersion", "kubeletVersion"];
         let known: Vec<&str> =
             fields.iter().filter_map(|field| info[*field].as_str()).filter(|s| !s.is_empty()).collect();
-        let _ = writeln!(told, "{} {}", node["metadata"]["name"].as_str().unwrap_or("?"), known.join(", "));
+        let _ = writeln!(out, "{} {}", node["metadata"]["name"].as_str().unwrap_or("?"), known.join(", "));
     }
-    told.push_str("\n# images\n");
+    out.push_str("\n# images\n");
     for (image, id) in images(found) {
-        let _ = writeln!(told, "{image} {id}");
+        let _ = writeln!(out, "{image} {id}");
     }
-    told
+    out
 }
 
-/// What ran under the name of each image.
+/// Each image name with the image id that actually ran.
 fn images(found: &Found) -> BTreeSet<(String, String)> {
     let lists = ["initContainerStatuses", "containerStatuses"];
     let statuses = found.of("pods").flat_map(|pod| lists.map(|list| &pod["status"][list]));

@@ -11,25 +11,25 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-/// What `invoke-rc.d` asks before it starts a service of a package.
+/// The script that `invoke-rc.d` consults before starting a package's service.
 const POLICY: &str = "/usr/sbin/policy-rc.d";
 
-/// Held while packages are installed: `apt-get update` fails where another one is under way.
+/// Held while packages are installed: concurrent runs of `apt-get update` fail.
 const LOCK: &str = "/run/lock/gauntlet-apt";
 
-/// How long other runs may take to install what they lack.
-const OTHERS_TAKE: Duration = Duration::from_secs(600);
+/// How long to wait for another run's installation.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Between two tries to get the lock, whose release cannot be watched.
-const ASK_EVERY: Duration = Duration::from_millis(100);
+/// The interval between attempts to take the lock, whose release cannot be watched.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// By this line we know a policy of ours again.
+/// The line that identifies a policy written by Gauntlet.
 const MARK: &str = "# made by gauntlet while it installs packages";
 
 /// Installs packages; their services stay off.
 ///
 /// # Errors
-/// What `apt-get` said at last.
+/// `apt-get` failed; the error has its last lines.
 pub async fn install(packages: &[&str]) -> Result<(), Error> {
     let _alone = alone(Path::new(LOCK)).await?;
     let _policy = Policy::set(Path::new(POLICY))?;
@@ -38,18 +38,18 @@ pub async fn install(packages: &[&str]) -> Result<(), Error> {
     apt_get(&options.iter().chain(packages).copied().collect::<Vec<_>>()).await
 }
 
-/// Waits until no other process of ours installs; none does as long as the lock is kept.
+/// Takes the lock that keeps Gauntlet processes from installing concurrently.
 async fn alone(path: &Path) -> Result<Flock<File>, Error> {
     let doing = || format!("cannot lock {}", path.display());
     let mut file = OpenOptions::new().write(true).create(true).truncate(false).open(path).with_context(doing)?;
-    let until = Instant::now() + OTHERS_TAKE;
+    let until = Instant::now() + LOCK_TIMEOUT;
     loop {
         file = match Flock::lock(file, FlockArg::LockExclusiveNonblock) {
             Ok(locked) => return Ok(locked),
             Err((file, Errno::EWOULDBLOCK)) if Instant::now() < until => file,
             Err((_, error)) => return Err(error).with_context(doing),
         };
-        tokio::time::sleep(ASK_EVERY).await;
+        tokio::time::sleep(RETRY_INTERVAL).await;
     }
 }
 
@@ -65,15 +65,15 @@ async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    let last: Vec<&str> = said.lines().rev().take(5).collect();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let last: Vec<&str> = stderr.lines().rev().take(5).collect();
     let last: Vec<&str> = last.into_iter().rev().collect();
     Err(Error::input(format!("`{command}` failed:\n  {}", last.join("\n  "))))
 }
 
-/// Keeps services off as long as it lives. A policy that somebody else has set is respected and left alone.
+/// Keeps services from starting until dropped. An existing policy is left unchanged.
 struct Policy {
-    ours: Option<PathBuf>,
+    created: Option<PathBuf>,
 }
 
 impl Policy {
@@ -81,10 +81,10 @@ impl Policy {
         let doing = || format!("cannot write {}", path.display());
         let mut file = match OpenOptions::new().write(true).create_new(true).open(path) {
             Ok(file) => file,
-            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => return Ok(Self { ours: None }),
+            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => return Ok(Self { created: None }),
             Err(error) => return Err(error).with_context(doing),
         };
-        let policy = Self { ours: Some(path.to_owned()) };
+        let policy = Self { created: Some(path.to_owned()) };
         file.write_all(format!("#!/bin/sh\n{MARK}\nexit 101\n").as_bytes()).with_context(doing)?;
         file.set_permissions(Permissions::from_mode(0o755)).with_context(doing)?;
         Ok(policy)
@@ -93,7 +93,7 @@ impl Policy {
 
 impl Drop for Policy {
     fn drop(&mut self) {
-        if let Some(path) = &self.ours
+        if let Some(path) = &self.created
             && let Err(error) = std::fs::remove_file(path)
         {
             eprintln!("could not remove {}: {error}", path.display());
@@ -101,10 +101,10 @@ impl Drop for Policy {
     }
 }
 
-/// Removes a policy that a killed run left. Whether there was one.
+/// Removes a policy left by a killed run. Returns whether there was one.
 pub fn remove_stale_policy() -> bool {
-    let ours = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(MARK));
-    ours && std::fs::remove_file(POLICY).is_ok()
+    let is_own = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(MARK));
+    is_own && std::fs::remove_file(POLICY).is_ok()
 }
 
 #[cfg(test)]
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn whoever_installs_second_waits_for_the_first() {
+    async fn second_installation_waits_for_the_first() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("lock");
         let first = alone(&path).await.unwrap();
@@ -120,7 +120,7 @@ mod tests {
             let path = path.clone();
             async move { alone(&path).await.map(drop) }
         });
-        tokio::time::sleep(ASK_EVERY * 3).await;
+        tokio::time::sleep(RETRY_INTERVAL * 3).await;
         assert!(!second.is_finished(), "two install at once");
         drop(first);
         second.await.unwrap().unwrap();
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_policy_of_somebody_else_is_left_alone() {
+    fn an_existing_policy_is_left_alone() {
         let file = tempfile::NamedTempFile::new().unwrap();
         drop(Policy::set(file.path()).unwrap());
         assert!(file.path().exists());

@@ -26,45 +26,45 @@ impl Program {
     }
 }
 
-/// What every embedded cluster needs.
+/// Programs that every embedded cluster needs.
 const CLUSTER: [Program; 2] = [Program::new("runc", "runc"), Program::new("nft", "nftables")];
 
-/// What it needs besides where an ordinary user starts it.
+/// Additional programs for an embedded cluster started by a non-root user.
 pub const OF_USERS: [Program; 1] = [Program::new("newuidmap", "uidmap")];
 
-/// What a Redis store needs.
+/// Programs for a Redis store.
 pub const REDIS: [Program; 2] =
     [Program::new("redis-server", "redis-server"), Program::new("redis-cli", "redis-tools")];
 
-/// What a NATS store needs.
+/// Programs for a NATS store.
 pub const NATS: [Program; 1] =
     [Program { newer: Some(pypi::NATS_SERVER), ..Program::new("nats-server", "nats-server") }];
 
-/// What a PostgreSQL server needs. Its own program is in a folder for each release.
+/// Programs for a PostgreSQL server. The server binary itself is in a per-version folder.
 pub const POSTGRES: [Program; 1] = [Program::new("pg_ctlcluster", "postgresql")];
 
-/// What Patroni needs, which runs servers of PostgreSQL.
+/// Programs for Patroni, which manages PostgreSQL servers.
 const PATRONI: [Program; 2] = [Program::new("patroni", "patroni"), POSTGRES[0]];
 
-/// What an etcd needs.
+/// Programs for etcd.
 pub const ETCD: [Program; 2] = [Program::new("etcd", "etcd-server"), Program::new("etcdctl", "etcd-client")];
 
-/// What stands before a PostgreSQL.
+/// The connection pooler for PostgreSQL.
 const PGBOUNCER: [Program; 1] = [Program::new("pgbouncer", "pgbouncer")];
 
-/// What serves Ingresses where there is no controller.
+/// Serves Ingresses if there is no ingress controller.
 const INGRESS: [Program; 1] = [Program::new("nginx", "nginx")];
 
-/// What follows monitors where the cluster has none that does.
+/// Scrapes the targets of monitors if the cluster has no Prometheus.
 const MONITORING: [Program; 1] = [Program::new("prometheus", "prometheus")];
 
-/// What Prometheus sends alerts to.
+/// Receives Prometheus's alerts.
 const ALERTING: [Program; 1] = [Program::new("prometheus-alertmanager", "prometheus-alertmanager")];
 
-/// What tells Prometheus of a Redis.
+/// Exports Redis metrics to Prometheus.
 const REDIS_EXPORTER: [Program; 1] = [Program::new("prometheus-redis-exporter", "prometheus-redis-exporter")];
 
-/// Everything that running the system on an embedded cluster needs. `objects` are those of its manifests that are known.
+/// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known.
 pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
     let stores = contract.stores.iter().flat_map(|store| match store.kind {
         StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => REDIS.to_vec(),
@@ -80,7 +80,7 @@ pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
         ALERTING.into_iter().filter(|_| contract.monitoring.as_ref().is_some_and(|it| !it.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
-    // Where no objects are known yet, a Redis Cluster that is monitored is likely to have one.
+    // Without manifests, assume that a monitored Redis Cluster has an exporter.
     let has_cluster = contract.stores.iter().any(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
     let exporter =
         REDIS_EXPORTER.into_iter().filter(|_| objects.is_empty() && has_cluster && contract.monitoring.is_some());
@@ -104,14 +104,15 @@ fn image_names(objects: &[Value]) -> impl Iterator<Item = &str> {
     names.map(short_name)
 }
 
-/// Whether containers use commands of BusyBox that this machine may not have otherwise. They start without.
+/// Whether containers may use BusyBox commands that this machine lacks. They can start without them.
 pub fn use_busybox(objects: &[Value]) -> bool {
     let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
     let mut images = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     images.any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
-/// Programs that run for the images of a deployment. Stand-ins run for those that only end like an official one.
+/// The programs that run for a deployment's images. Images that only share an official image's last name component get
+/// stand-ins.
 fn of_images(objects: &[Value]) -> Vec<Program> {
     let programs = image_names(objects).flat_map(|name| match name {
         "redis" => REDIS.to_vec(),
@@ -126,7 +127,7 @@ fn of_images(objects: &[Value]) -> Vec<Program> {
     programs.collect()
 }
 
-/// Programs that run in place of stand-ins where the machine has them: those of the images themselves, and the nearest ones.
+/// Optional programs that replace stand-ins if installed: the images' own programs and the nearest programs.
 pub fn own(contract: &Contract) -> Vec<Release> {
     let of_image = |image: &Image| own_release(image).into_iter().chain(image.nearest.and_then(nearest_release));
     let mut releases: Vec<Release> = contract.images.iter().flat_map(of_image).collect();
@@ -140,7 +141,7 @@ fn own_release(image: &Image) -> Option<Release> {
     })
 }
 
-/// Of the nearest programs the one that no distribution has.
+/// The PyPI release of a nearest program that no distribution packages.
 fn nearest_release(nearest: NearestProgram) -> Option<Release> {
     match nearest {
         NearestProgram::RedisForDragonfly => None,
@@ -148,7 +149,7 @@ fn nearest_release(nearest: NearestProgram) -> Option<Release> {
     }
 }
 
-/// The contract as an embedded cluster of this machine runs its images: programs that are there take the places of their stand-ins.
+/// Adapts the contract to an embedded cluster on this machine: installed programs replace their stand-ins.
 #[must_use]
 pub fn with_own(mut contract: Contract) -> Contract {
     for image in &mut contract.images {
@@ -163,8 +164,8 @@ pub fn with_own(mut contract: Contract) -> Contract {
     contract
 }
 
-/// The contract as a cluster runs its images that pulls them: nothing takes the place of an image for which there is only a nearest
-/// program where it cannot be had.
+/// Adapts the contract to a cluster that pulls images: an image with a nearest program runs as itself, since that
+/// program is only a fallback.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
     for image in contract.images.iter_mut().filter(|image| image.nearest.is_some()) {
@@ -177,19 +178,19 @@ pub fn missing(needed: &[Program]) -> Vec<Program> {
     needed.iter().copied().filter(|program| find(program.name).is_none()).collect()
 }
 
-/// Releases that are wanted and not there: the program is absent, or older.
+/// The wanted releases whose program is missing or older.
 pub async fn outdated(needed: &[Program]) -> Vec<Release> {
     let mut outdated = Vec::new();
     for release in needed.iter().filter_map(|program| program.newer) {
-        let said = version(release.program).await.unwrap_or_default();
-        if !release.is_met_by(&said) {
+        let reported = version(release.program).await.unwrap_or_default();
+        if !release.is_met_by(&reported) {
             outdated.push(release);
         }
     }
     outdated
 }
 
-/// Their packages, each once.
+/// The packages of these programs, without duplicates.
 pub fn packages(programs: &[Program]) -> Vec<&'static str> {
     let mut packages: Vec<&str> = programs.iter().map(|program| program.package).collect();
     packages.sort_unstable();
@@ -197,7 +198,7 @@ pub fn packages(programs: &[Program]) -> Vec<&'static str> {
     packages
 }
 
-/// Where programs are, also when `PATH` leaves them out: cron's is `/usr/bin:/bin`.
+/// Folders that are searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
 const SYSTEM_FOLDERS: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 /// The path of a program.
@@ -205,40 +206,40 @@ pub fn find(name: &str) -> Option<PathBuf> {
     search_path().into_iter().map(|folder| folder.join(name)).find(|program| program.is_file())
 }
 
-/// Folders in which programs are looked for, the first one first. An embedded cluster looks in the same.
+/// The folders searched for programs, in order. An embedded cluster uses the same ones.
 pub fn search_path() -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     folders(&path).collect()
 }
 
-/// Where programs are looked for with this `PATH`.
+/// The search folders for this `PATH`.
 fn folders(path: &OsStr) -> impl Iterator<Item = PathBuf> {
     std::env::split_paths(path).chain(SYSTEM_FOLDERS.map(PathBuf::from))
 }
 
-/// What the programs that matter to the result say of their version.
+/// The reported versions of the programs that affect the result.
 pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     let mut versions = BTreeMap::new();
     for program in own(contract).iter().map(|release| release.program) {
-        versions.extend(version(program).await.map(|said| (program.to_owned(), said)));
+        versions.extend(version(program).await.map(|reported| (program.to_owned(), reported)));
     }
     for program in needed(contract, &[]) {
-        if let Some(said) = version(program.name).await {
-            let old = program.newer.filter(|release| !release.is_met_by(&said));
+        if let Some(reported) = version(program.name).await {
+            let old = program.newer.filter(|release| !release.is_met_by(&reported));
             let wanted =
                 old.map_or(String::new(), |release| format!(", older than {}, which was wanted", release.version));
-            versions.insert(program.name.to_owned(), said + &wanted);
+            versions.insert(program.name.to_owned(), reported + &wanted);
         }
     }
     versions
 }
 
-/// Programs that say their version where that is asked by a command in place of an option.
-const TELL_BY_COMMAND: [&str; 1] = [pypi::SEAWEEDFS.program];
+/// Programs that take a `version` subcommand instead of `--version`.
+const VERSION_SUBCOMMAND: [&str; 1] = [pypi::SEAWEEDFS.program];
 
-/// The first line of what a program says of its version; nothing of one that is not there.
+/// The first line of a program's version output; `None` if it is not installed.
 pub async fn version(name: &str) -> Option<String> {
-    let question = if TELL_BY_COMMAND.contains(&name) { "version" } else { "--version" };
+    let question = if VERSION_SUBCOMMAND.contains(&name) { "version" } else { "--version" };
     let output = tokio::process::Command::new(find(name)?).arg(question).kill_on_drop(true).output().await.ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
     text.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)

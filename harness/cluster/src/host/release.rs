@@ -1,4 +1,4 @@
-//! Releases of programs by their major and minor numbers: what programs say of themselves, and what images ask for.
+//! Compares the major and minor versions that programs report with those in image tags.
 
 use super::programs::{NATS, REDIS};
 use super::pypi;
@@ -6,7 +6,7 @@ use crate::images;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The programs that images of these names are run with, where a cluster runs programs of the machine.
+/// The host program that runs for each image name, on a cluster that runs host programs.
 const PROGRAMS: [(&str, &str); 3] = [("redis", REDIS[0].name), ("nats", NATS[0].name), ("envoy", pypi::ENVOY.program)];
 
 /// Major and minor of the first version in a text.
@@ -22,8 +22,9 @@ fn version(text: &str) -> Option<&str> {
     words.into_iter().find(|word| word.contains('.') && word.split('.').take(2).all(is_number))
 }
 
-/// Images that name one release while a program of another runs in their place, and which that is.
-/// `versions` are those of the programs that run: of a cluster that pulls its images none is known, nor told.
+/// The images whose tag names a different release than the program that runs in their place, with that program's
+/// version. `versions` are those of the running programs; it is empty for a cluster that pulls images, so nothing is
+/// reported.
 pub fn others(objects: &[Value], versions: &BTreeMap<String, String>) -> BTreeMap<String, String> {
     let wanted = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     wanted.filter_map(|image| Some((image.to_owned(), other(image, versions)?))).collect()
@@ -34,8 +35,8 @@ fn other(image: &str, versions: &BTreeMap<String, String>) -> Option<String> {
     let short = name.rsplit('/').next().unwrap_or(name);
     let (_, program) = PROGRAMS.iter().find(|(known, _)| *known == short)?;
     let tag = image.strip_prefix(name)?.split('@').next()?;
-    let (said, wanted) = (versions.get(*program)?, numbers(tag)?);
-    (numbers(said)? != wanted).then(|| version(said).map(str::to_owned)).flatten()
+    let (reported, wanted) = (versions.get(*program)?, numbers(tag)?);
+    (numbers(reported)? != wanted).then(|| version(reported).map(str::to_owned)).flatten()
 }
 
 #[cfg(test)]
@@ -44,7 +45,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn versions_are_found_in_what_programs_and_tags_say() {
+    fn versions_are_found_in_program_output_and_tags() {
         for (text, found) in [
             ("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.2.1 bits=64", Some((7, 0))),
             ("nats-server: v2.14.1-RC.1", Some((2, 14))),
@@ -59,13 +60,13 @@ mod tests {
     }
 
     #[test]
-    fn only_an_image_whose_program_is_of_another_release_is_told() {
+    fn only_version_mismatches_are_reported() {
         let versions: BTreeMap<String, String> =
             [("redis-server", "Redis server v=7.0.15"), ("nats-server", "nats-server: v2.12.8")]
-                .map(|(program, said)| (program.to_owned(), said.to_owned()))
+                .map(|(program, reported)| (program.to_owned(), reported.to_owned()))
                 .into();
         let pod = |image: &str| json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}});
-        for (image, told) in [
+        for (image, expected) in [
             ("redis:7.2", Some("7.0.15")),
             ("registry.example:5000/library/redis:7.2-alpine@sha256:abc", Some("7.0.15")),
             ("redis:7.0.11", None),
@@ -75,7 +76,7 @@ mod tests {
             ("nats:2.10", Some("2.12.8")),
             ("natsio/nats-box:0.14", None),
         ] {
-            assert_eq!(others(&[pod(image)], &versions).get(image).map(String::as_str), told, "{image}");
+            assert_eq!(others(&[pod(image)], &versions).get(image).map(String::as_str), expected, "{image}");
             assert!(others(&[pod(image)], &BTreeMap::new()).is_empty(), "{image}");
         }
     }

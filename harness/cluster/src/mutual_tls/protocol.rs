@@ -1,15 +1,15 @@
-//! What a client says first on each kind of port, and the answer that only a client gets which was let in.
+//! The first request of each protocol, and the response that shows that the client was accepted.
 
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-/// How every message on the bus of a Redis Cluster begins.
+/// The signature that starts every Redis Cluster bus message.
 const BUS_SIGNATURE: [u8; 4] = *b"RCmb";
 
 /// The length of such a message that has nothing but its header (`clusterMsg` in Redis's `cluster.h`), in bytes.
 const BUS_HEADER: u16 = 2256;
 
-/// What is spoken on a port.
+/// The protocol of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Protocol {
     Redis,
@@ -21,7 +21,7 @@ pub enum Protocol {
 }
 
 impl Protocol {
-    /// Waits for what a server says in plain text before TLS begins.
+    /// Reads the server's plain-text greeting, if the protocol has one before TLS.
     ///
     /// # Errors
     /// The connection ended.
@@ -32,10 +32,10 @@ impl Protocol {
         Ok(())
     }
 
-    /// Asks, and waits for the answer.
+    /// Sends the request and waits for the response.
     ///
     /// # Errors
-    /// The connection ended, or somebody answered who speaks something else.
+    /// The connection closed, or the response is in another protocol.
     pub(super) async fn ask(self, mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
         stream.write_all(&self.question()).await?;
         stream.flush().await?;
@@ -43,7 +43,11 @@ impl Protocol {
             let mut signature = [0; BUS_SIGNATURE.len()];
             stream.read_exact(&mut signature).await?;
             let is_answer = signature == BUS_SIGNATURE;
-            return if is_answer { Ok(()) } else { Err(io::Error::other("the answer is none of a Redis Cluster")) };
+            return if is_answer {
+                Ok(())
+            } else {
+                Err(io::Error::other("the response is not a Redis Cluster bus message"))
+            };
         }
         while !self.is_answer(&line(&mut stream).await?) {}
         Ok(())
@@ -57,21 +61,21 @@ impl Protocol {
         }
     }
 
-    /// Whether only a client gets this line that was let in. It may still have to log in.
+    /// Whether this line is sent only to an accepted client, which may still have to authenticate.
     fn is_answer(self, line: &str) -> bool {
         match self {
             Self::Redis => line.starts_with(['+', '-']),
-            // A server that waited for TLS in vain says so in plain text.
+            // A server that requires TLS reports that in plain text.
             Self::Nats => line.starts_with("PONG") || (line.starts_with("-ERR") && !line.contains("TLS Required")),
             Self::NatsRoute => line.starts_with("INFO"),
-            // It speaks no lines.
+            // The bus protocol is binary.
             Self::RedisBus => false,
         }
     }
 }
 
-/// A PING of a node that nobody knows and that knows nobody. It is answered, and changes nothing in a node that others have
-/// met; one that is still alone may take the address of the connection for its own.
+/// A PING from an unknown node, without gossip. It gets a response and changes nothing in a node that has joined a
+/// cluster; a node that is still alone may adopt the connection's address as its own.
 fn bus_ping() -> Vec<u8> {
     let mut message = vec![0; usize::from(BUS_HEADER)];
     message[..4].copy_from_slice(&BUS_SIGNATURE);
@@ -118,13 +122,13 @@ mod tests {
     #[tokio::test]
     async fn a_node_answers_on_the_bus_with_a_message_of_its_own() {
         for (answer, is_answered) in [(&b"RCmb\0\0\x08\xd0"[..], true), (b"HTTP/1.1 400", false), (b"RC", false)] {
-            let (ours, mut node) = tokio::io::duplex(4096);
+            let (client, mut node) = tokio::io::duplex(4096);
             let answering = async move {
                 let mut asked = vec![0; usize::from(BUS_HEADER)];
                 node.read_exact(&mut asked).await.unwrap();
                 node.write_all(answer).await.unwrap();
             };
-            let (asked, ()) = tokio::join!(Protocol::RedisBus.ask(ours), answering);
+            let (asked, ()) = tokio::join!(Protocol::RedisBus.ask(client), answering);
             assert_eq!(asked.is_ok(), is_answered, "{answer:?}");
         }
     }

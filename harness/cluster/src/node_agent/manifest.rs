@@ -1,4 +1,4 @@
-//! What is created for the agents on the nodes.
+//! The manifests of the node agents.
 
 use crate::access::RUN_LABEL;
 use crate::images::PROGRAM;
@@ -9,7 +9,8 @@ pub const CONTAINER: &str = "agent";
 
 const NAME: &str = "gauntlet-node-agent";
 
-/// What undoes everything must outlive a short absence of ours, and a person must not wait long for it.
+/// An agent heals all faults when its lease expires. The lease must outlast a brief loss of contact, without making a
+/// user wait long.
 const LEASE_SECONDS: u32 = 30;
 
 /// The agents of a run have a namespace of their own.
@@ -17,7 +18,7 @@ pub fn namespace(run: &str) -> String {
     format!("gauntlet-nodes-{run}")
 }
 
-/// The namespace, and an agent for every node, whatever keeps other pods off it.
+/// The namespace, and a DaemonSet of agents that tolerates all taints.
 pub fn objects(run: &str, image: &str) -> Vec<Value> {
     let namespace = namespace(run);
     let labels = json!({"app.kubernetes.io/name": NAME, RUN_LABEL: run});
@@ -31,11 +32,11 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
             "image": image,
             "imagePullPolicy": "IfNotPresent",
             "command": [PROGRAM, "agent", "node", "serve", format!("--run={run}"), format!("--lease-seconds={LEASE_SECONDS}")],
-            // Signals to others' processes, and the way into their networks.
+            // Needed to signal other pods' processes and to enter their network namespaces.
             "securityContext": {"privileged": true, "runAsUser": 0, "runAsGroup": 0},
             // Where `nft` is.
             "env": [{"name": "PATH", "value": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}],
-            // Its share of a busy node: what it has to stop in time must not starve it.
+            // Reserves CPU on a busy node, so that the processes it must stop in time cannot starve it.
             "resources": {"requests": {"cpu": "100m", "memory": "32Mi"}},
             "volumeMounts": [{"name": "run", "mountPath": "/run/gauntlet"}],
         }],
@@ -55,7 +56,7 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
 /// Whether every node has its agent.
 ///
 /// # Errors
-/// How many have.
+/// Not all agents are ready; the error says how many are.
 pub fn all_run(set: &DaemonSet) -> Result<(), String> {
     let status = set.status.clone().unwrap_or_default();
     let is_current = status.observed_generation == set.metadata.generation;
@@ -71,19 +72,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn agents_go_to_every_node_and_nothing_is_theirs_but_the_namespace() {
+    fn agents_run_on_every_node_in_their_own_namespace() {
         let objects = objects("r1", "agent:1");
         assert_eq!(objects[0]["metadata"]["name"], "gauntlet-nodes-r1");
         assert!(objects[1..].iter().all(|object| object["metadata"]["namespace"] == "gauntlet-nodes-r1"));
         let pod = &objects[1]["spec"]["template"]["spec"];
         assert_eq!(pod["tolerations"], json!([{"operator": "Exists"}]));
         assert_eq!(pod["containers"][0]["image"], "agent:1");
-        // A probe would renew the lease in our absence.
+        // A probe would renew the lease after Gauntlet has died.
         assert!(pod["containers"][0].as_object().unwrap().keys().all(|key| !key.ends_with("Probe")));
     }
 
     #[test]
-    fn all_nodes_must_have_theirs() {
+    fn every_node_must_have_a_ready_agent() {
         let set = |observed: i64, wanted: i32, ready: i32| -> DaemonSet {
             serde_json::from_value(json!({"metadata": {"generation": 2}, "spec": {"selector": {}, "template": {}},
                 "status": {"observedGeneration": observed, "desiredNumberScheduled": wanted, "numberReady": ready,

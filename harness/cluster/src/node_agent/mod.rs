@@ -1,10 +1,10 @@
-//! Powers that the Kubernetes API does not give, on a cluster that is not made of our own parts: an agent on every node.
+//! Node agents: a pod on every node of a real cluster, providing capabilities that the Kubernetes API lacks.
 //!
-//! - [`manifest`]: what is created for it; [`rules`]: faults of the traffic as each node has to keep them (pure)
-//! - [`answers`]: what an answer says of a fault (pure)
+//! - [`manifest`]: the agents' manifests; [`rules`]: each node's rules for a traffic fault (pure)
+//! - [`answers`]: interpreting the agents' responses (pure)
 //!
-//! The agents undo everything by themselves when they have not heard of us for the length of their lease, so that nothing
-//! stays disturbed when this program dies.
+//! The agents heal all faults by themselves when their lease is not renewed, so that no fault remains if this program
+//! dies.
 
 mod answers;
 pub mod manifest;
@@ -33,28 +33,28 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
-/// How long the agents may take to run on all nodes where nobody says otherwise; their image may have to be pulled.
+/// The default timeout for the agents to run on all nodes; their image may have to be pulled.
 const RUN_WITHIN: Duration = Duration::from_secs(180);
 
-/// A node that is busy may take its time to start a command.
+/// A busy node may be slow to start a command.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// Several times within the lease.
 const RENEW_EVERY: Duration = Duration::from_secs(6);
 
-/// How long a node may take for it: one that is silent must not let the leases of the others run out.
+/// Timeout for one renewal: an unresponsive node must not let the other nodes' leases expire.
 const RENEWS_WITHIN: Duration = Duration::from_secs(6);
 
 /// Time for the watch cache to catch up with what another request has shown.
 const SEEN_WITHIN: Duration = Duration::from_secs(10);
 
-/// Streams through the API break; what agents are asked can be asked again.
+/// Exec streams can break; requests to agents are safe to retry.
 const TRIES: u32 = 4;
 
-/// Before the second try; each further one waits as much longer.
+/// The pause before the second attempt; it grows by this much with each further attempt.
 const PAUSE: Duration = Duration::from_millis(700);
 
-/// The capabilities that they give.
+/// The capabilities that node agents provide.
 pub const GIVE: [Capability; 2] = [Capability::HoldContainer, Capability::ShapeNetwork];
 
 /// The agents on the nodes of a cluster.
@@ -68,34 +68,34 @@ struct Inner {
     access: Access,
     namespace: String,
     view: View,
-    /// Where a container was when it was held.
+    /// The node and identity of each held container, recorded when it was held.
     held: Mutex<BTreeMap<Held, (String, Container)>>,
-    standing: Mutex<BTreeMap<String, Standing>>,
+    active: Mutex<BTreeMap<String, ActiveFault>>,
 }
 
 /// Namespace, pod and container.
 type Held = (String, String, String);
 
-/// A fault of the traffic that is in effect.
-struct Standing {
+/// An active traffic fault.
+struct ActiveFault {
     fault: TrafficFault,
-    /// What each node has been told.
-    told: BTreeMap<String, Vec<Rule>>,
+    /// The rules last sent to each node.
+    sent: BTreeMap<String, Vec<Rule>>,
 }
 
 impl NodeAgents {
-    /// As [`NodeAgents::deploy_within`], with patience for one image that is pulled.
+    /// Like [`NodeAgents::deploy_within`], with a timeout that allows for one image pull.
     ///
     /// # Errors
-    /// They may not be created, or do not run in time.
+    /// The agents cannot be created, or do not start in time.
     pub async fn deploy(access: &Access, run: &str, image: &str) -> Result<Self, Error> {
         Self::deploy_within(access, run, image, RUN_WITHIN).await
     }
 
-    /// Brings an agent to every node and waits until all of them answer.
+    /// Deploys an agent on every node and waits until all of them respond.
     ///
     /// # Errors
-    /// They may not be created, or do not run in time.
+    /// The agents cannot be created, or do not start in time.
     pub async fn deploy_within(access: &Access, run: &str, image: &str, within: Duration) -> Result<Self, Error> {
         apply::apply(access, run, manifest::objects(run, image)).await?;
         let agents = Self::of(access, run);
@@ -103,8 +103,8 @@ impl NodeAgents {
         let wanted = |snapshot: &Snapshot| {
             let set = snapshot.daemon_sets.iter().find(|set| set.namespace().as_ref() == Some(&inner.namespace));
             manifest::all_run(set.map(Arc::as_ref).ok_or("they are not seen yet")?).map_err(|lacking| {
-                let ours = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&inner.namespace));
-                let errors: Vec<String> = ours.filter_map(|pod| ready::pod_problem(pod)).collect();
+                let agent_pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&inner.namespace));
+                let errors: Vec<String> = agent_pods.filter_map(|pod| ready::pod_problem(pod)).collect();
                 if errors.is_empty() { lacking } else { format!("{lacking}; {}", errors.join("; ")) }
             })
         };
@@ -115,10 +115,10 @@ impl NodeAgents {
         Ok(agents)
     }
 
-    /// The agents that a run has brought to the nodes; `None` where there are none.
+    /// The agents that a run has deployed; `None` if there are none.
     ///
     /// # Errors
-    /// It cannot be seen whether there are any.
+    /// The agents' namespace cannot be looked up.
     pub async fn find(access: &Access, run: &str) -> Result<Option<Self>, Error> {
         let api: Api<Namespace> = Api::all(access.client.clone());
         let found = api.get_opt(&manifest::namespace(run)).await;
@@ -136,7 +136,7 @@ impl NodeAgents {
             namespace: manifest::namespace(run),
             view: View::of(access),
             held: Mutex::default(),
-            standing: Mutex::default(),
+            active: Mutex::default(),
         });
         let mut renewal = JoinSet::new();
         renewal.spawn(inner.clone().renew());
@@ -149,12 +149,12 @@ impl NodeAgents {
         let nodes: Vec<String> = self.inner.agents().into_keys().collect();
         let request = Request::Network;
         let answers = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
-        let told = nodes.iter().zip(answers).map(|(node, answer)| match answer {
+        let sections = nodes.iter().zip(answers).map(|(node, answer)| match answer {
             Ok(Answer::Text(text)) => format!("## {node}\n{text}\n"),
             Ok(other) => format!("## {node}\n{}\n", unexpected(node, &other).message),
-            Err(trouble) => format!("## {node}\n{}\n", trouble.message),
+            Err(error) => format!("## {node}\n{}\n", error.message),
         });
-        told.collect()
+        sections.collect()
     }
 }
 
@@ -172,7 +172,7 @@ impl Containers for NodeAgents {
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
         let mut held = self.inner.held.lock().await;
         let Some((node, target)) = held.get(&key).cloned() else {
-            // Held by somebody before us, if it still is.
+            // An earlier process may have held it.
             let (node, pod) = self.inner.place_of(namespace, pod).await?;
             let target = Container { pod, container: container.to_owned() };
             return self.inner.ask(&node, &Request::Release(target)).await.map(drop);
@@ -196,35 +196,35 @@ impl Containers for NodeAgents {
 #[async_trait]
 impl Traffic for NodeAgents {
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error> {
-        let what = format!("those to be known whose traffic this is about: {fault}");
+        let what = format!("the parties of this fault to be found: {fault}");
         let rules =
             self.inner.view.until(&what, SEEN_WITHIN, &Logged, |snapshot| rules::by_node(fault, snapshot)).await?;
-        let mut standing = self.inner.standing.lock().await;
-        let told = standing.remove(id).map(|before| before.told).unwrap_or_default();
-        let result = self.inner.tell(id, &told, &rules).await;
-        standing.insert(id.to_owned(), Standing { fault: fault.clone(), told: rules });
+        let mut active = self.inner.active.lock().await;
+        let sent = active.remove(id).map(|before| before.sent).unwrap_or_default();
+        let result = self.inner.send_rules(id, &sent, &rules).await;
+        active.insert(id.to_owned(), ActiveFault { fault: fault.clone(), sent: rules });
         result
     }
 
     async fn restore(&self, id: &str) -> Result<(), Error> {
-        let mut standing = self.inner.standing.lock().await;
+        let mut active = self.inner.active.lock().await;
         let request = restore(id);
-        let Some(known) = standing.get(id) else {
-            // Put into effect by somebody before us, if it still is.
+        let Some(known) = active.get(id) else {
+            // An earlier process may have injected it.
             return self.inner.ask_all(&request).await.into_iter().collect::<Result<Vec<Answer>, Error>>().map(drop);
         };
-        let nodes: Vec<String> = known.told.keys().cloned().collect();
+        let nodes: Vec<String> = known.sent.keys().cloned().collect();
         let asked = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
         let answers = asked.into_iter().collect::<Result<Vec<Answer>, Error>>()?;
-        standing.remove(id);
+        active.remove(id);
         nodes.iter().zip(&answers).try_for_each(|(node, answer)| was_in_effect(node, answer))
     }
 
     async fn counters(&self, id: &str) -> Result<Counters, Error> {
-        let standing = self.inner.standing.lock().await;
-        let known = standing.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
+        let active = self.inner.active.lock().await;
+        let known = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
         let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
-        for node in known.told.keys() {
+        for node in known.sent.keys() {
             match self.inner.ask(node, &Request::Count { id: id.to_owned() }).await? {
                 Answer::Packets { seen, dropped } => {
                     sum.seen += seen;
@@ -254,7 +254,7 @@ impl Inner {
         let on_a_node = |snapshot: &Snapshot| {
             let pod = snapshot.pods.iter().find(named).ok_or("there is no such pod")?;
             let node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
-            node.zip(pod.uid()).ok_or_else(|| "it is on none".to_owned())
+            node.zip(pod.uid()).ok_or_else(|| "it is not scheduled".to_owned())
         };
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
@@ -267,11 +267,11 @@ impl Inner {
     /// The agent's pod on each node.
     fn agents(&self) -> BTreeMap<String, String> {
         let pods = self.view.snapshot().pods.into_iter();
-        let ours = pods.filter(|pod| {
+        let agent_pods = pods.filter(|pod| {
             let running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
             running && pod.namespace().as_ref() == Some(&self.namespace) && pod.metadata.deletion_timestamp.is_none()
         });
-        ours.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()
+        agent_pods.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()
     }
 
     async fn ask(&self, node: &str, request: &Request) -> Result<Answer, Error> {
@@ -285,7 +285,7 @@ impl Inner {
             match self.ask_once(&pod, &text).await {
                 Ok(Answer::Failed(why)) => return Err(Error::harness(format!("the agent on {node}: {why}"))),
                 Ok(answer) => return Ok(answer),
-                Err(trouble) => last = trouble.doing(doing()),
+                Err(error) => last = error.doing(doing()),
             }
         }
         Err(last)
@@ -296,22 +296,22 @@ impl Inner {
         let command = [crate::images::PROGRAM, "agent", "node", "ask", request];
         let output = exec::exec(&self.access, place, &command, ANSWERS_WITHIN).await?;
         if !output.success() {
-            return Err(Error::harness(format!("it ended with {}: {}", output.code, output.stderr.trim())));
+            return Err(Error::harness(format!("it exited with {}: {}", output.code, output.stderr.trim())));
         }
-        serde_json::from_str(&output.stdout).with_context(|| "its answer cannot be understood")
+        serde_json::from_str(&output.stdout).with_context(|| "cannot parse its response")
     }
 
-    /// Tells every node what has changed for it.
-    async fn tell(
+    /// Sends each node its changed rules.
+    async fn send_rules(
         &self,
         id: &str,
-        told: &BTreeMap<String, Vec<Rule>>,
+        sent: &BTreeMap<String, Vec<Rule>>,
         rules: &BTreeMap<String, Vec<Rule>>,
     ) -> Result<(), Error> {
-        let changed = rules.iter().filter(|(node, rules)| told.get(*node) != Some(rules));
+        let changed = rules.iter().filter(|(node, rules)| sent.get(*node) != Some(rules));
         let disturb = |rules: &Vec<Rule>| Request::Disturb { id: id.to_owned(), rules: rules.clone() };
         let mut requests: Vec<(&String, Request)> = changed.map(|(node, rules)| (node, disturb(rules))).collect();
-        requests.extend(told.keys().filter(|node| !rules.contains_key(*node)).map(|node| (node, restore(id))));
+        requests.extend(sent.keys().filter(|node| !rules.contains_key(*node)).map(|node| (node, restore(id))));
         let answers = join_all(requests.iter().map(|(node, request)| self.ask(node, request))).await;
         answers.into_iter().collect::<Result<Vec<Answer>, Error>>().map(drop)
     }
@@ -322,10 +322,10 @@ impl Inner {
             let Ok(request) = serde_json::to_string(&Request::Renew) else { return };
             let agents = self.agents();
             let asked = agents.iter().map(async |(node, pod)| {
-                // Not asked twice: the next round comes soon.
+                // No retry: the next renewal follows soon.
                 match tokio::time::timeout(RENEWS_WITHIN, self.ask_once(pod, &request)).await {
                     Ok(Ok(_)) => {}
-                    Ok(Err(trouble)) => tracing::warn!(node, trouble = trouble.message, "a lease may run out"),
+                    Ok(Err(error)) => tracing::warn!(node, error = error.message, "a lease may run out"),
                     Err(_) => tracing::warn!(node, "a lease may run out: the agent did not answer in time"),
                 }
             });
@@ -333,21 +333,21 @@ impl Inner {
         }
     }
 
-    /// Faults follow the pods that they are about: one that comes back with another address is meant, too.
+    /// Keeps the rules up to date, so that a fault also applies to a pod that returns with a new address.
     async fn follow(self: Arc<Self>) {
         let mut changes = self.view.changes();
         while changes.changed().await.is_ok() {
             let snapshot = self.view.snapshot();
-            let mut standing = self.standing.lock().await;
-            for (id, known) in standing.iter_mut() {
+            let mut active = self.active.lock().await;
+            for (id, known) in active.iter_mut() {
                 let Ok(rules) = rules::by_node(&known.fault, &snapshot) else { continue };
-                if rules == known.told {
+                if rules == known.sent {
                     continue;
                 }
-                match self.tell(id, &known.told, &rules).await {
-                    Ok(()) => known.told = rules,
+                match self.send_rules(id, &known.sent, &rules).await {
+                    Ok(()) => known.sent = rules,
                     // The next change tries again: a pod has an address before it has processes.
-                    Err(trouble) => tracing::debug!(trouble = trouble.message, "a fault is not up to date"),
+                    Err(error) => tracing::debug!(error = error.message, "a fault is not up to date"),
                 }
             }
         }

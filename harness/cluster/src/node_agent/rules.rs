@@ -1,8 +1,7 @@
-//! A fault of the traffic as each node has to keep it, in the networks of its pods.
+//! Translates a traffic fault into the rules that each node applies in its pods' network namespaces.
 //!
-//! What one party sends to another is caught where it arrives, when that is a pod: there the sender's address shows even
-//! if it was sent to a Service. What goes to somebody who is no pod is caught where it leaves. So each packet is judged
-//! once.
+//! Packets to a pod are matched on ingress, where the sender's address is visible even if they were sent to a Service.
+//! Packets to any other destination are matched on egress. So each packet is matched once.
 
 use crate::traffic::{Effect, Party, TrafficFault};
 use crate::view::Snapshot;
@@ -12,7 +11,7 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
-/// Those who take part in traffic, as they are now.
+/// A fault's party, resolved to a current pod or address.
 enum Member {
     Pod { uid: String, node: String, addresses: Vec<String> },
     Address(String),
@@ -27,13 +26,13 @@ impl Member {
     }
 }
 
-/// The rules for every node that has something to do.
+/// The rules for each affected node.
 ///
 /// # Errors
-/// Why the fault cannot be.
+/// Why the fault cannot be applied.
 pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<String, Vec<Rule>>, String> {
     if matches!(fault.effect, Effect::Delay { .. }) {
-        return Err("agents on nodes cannot delay traffic".to_owned());
+        return Err("node agents cannot delay traffic".to_owned());
     }
     let members = |parties: &[Party]| -> Vec<Member> { parties.iter().flat_map(|party| of(party, snapshot)).collect() };
     let (from, to) = (members(&fault.from), members(&fault.to));
@@ -43,7 +42,7 @@ pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<Str
         one_way(fault, &to, &from, &mut rules);
     }
     if rules.is_empty() {
-        return Err("none of its parties is a pod that runs".to_owned());
+        return Err("none of its parties is a running pod".to_owned());
     }
     Ok(rules)
 }
@@ -60,14 +59,14 @@ fn one_way(fault: &TrafficFault, from: &[Member], to: &[Member], rules: &mut BTr
     for receiver in to {
         add(receiver, Direction::Input, &senders);
     }
-    let strangers = to.iter().filter(|member| matches!(member, Member::Address(_)));
-    let strangers: Vec<String> = strangers.flat_map(Member::addresses).cloned().collect();
+    let non_pods = to.iter().filter(|member| matches!(member, Member::Address(_)));
+    let non_pods: Vec<String> = non_pods.flat_map(Member::addresses).cloned().collect();
     for sender in from {
-        add(sender, Direction::Output, &strangers);
+        add(sender, Direction::Output, &non_pods);
     }
 }
 
-/// What drops the packets that a pod exchanges with its peers: rules of their own for IPv4 and IPv6.
+/// The rules that drop packets between a pod and its peers, separately for IPv4 and IPv6.
 fn drops(fault: &TrafficFault, direction: Direction, peers: &[&str]) -> Vec<String> {
     let side = match direction {
         Direction::Input => "saddr",
@@ -99,7 +98,7 @@ fn of(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
     }
 }
 
-/// A pod with a network of its own and something that runs in it.
+/// The pod as a member, if it is running and has its own network namespace.
 fn member(pod: &Pod) -> Option<Member> {
     let (spec, status) = (pod.spec.as_ref()?, pod.status.as_ref()?);
     if spec.host_network == Some(true) || status.phase.as_deref() != Some("Running") {
@@ -158,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_are_caught_where_they_arrive_or_else_where_they_leave() {
+    fn packets_match_on_ingress_for_pods_and_otherwise_on_egress() {
         let (a, b) = (Party::pod("ns", "a"), Party::pod("ns", "b"));
         let there = "n2 uid-b Input ip saddr { 10.0.0.1 }";
         assert_eq!(texts(&cut(a.clone(), b.clone())), [there]);
@@ -171,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn conversations_on_ports_are_cut_on_both_of_their_ends() {
+    fn port_faults_match_source_and_destination_ports() {
         let (a, b) = (Party::pod("ns", "a"), Party::pod("ns", "b"));
         let fault = TrafficFault { both_ways: true, ports: vec![80], ..cut(a, b) };
         let expected = [
@@ -194,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_can_keep_is_refused() {
+    fn faults_that_cannot_be_applied_are_rejected() {
         let gone = cut(Party::pod("ns", "gone"), Party::pod("ns", "gone"));
         assert!(by_node(&gone, &snapshot()).unwrap_err().contains("none of its parties"));
         let delay = Effect::Delay { ms: 5, jitter_ms: 0 };

@@ -1,6 +1,6 @@
 //! What a cluster can do beyond the Kubernetes API, by concern: each of its capabilities needs one of these traits.
 //!
-//! Undoing what is not in effect is no error.
+//! Healing a fault that is not in effect is not an error.
 
 use crate::traffic::{Counters, Dialled, Effect, TrafficFault};
 use async_trait::async_trait;
@@ -21,11 +21,11 @@ pub trait Containers: Send + Sync {
     /// Lets a held container start again.
     ///
     /// # Errors
-    /// Its node refuses, or it was released before its time.
+    /// Its node refuses, or the container was released prematurely.
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
-    /// Whether a held container that shows as running is paused: some nodes pause what is started in the place of the
-    /// killed process.
+    /// Whether a held container that shows as running is paused: some nodes pause the replacement of the killed
+    /// process.
     ///
     /// # Errors
     /// Its node does not answer.
@@ -34,22 +34,22 @@ pub trait Containers: Send + Sync {
     }
 }
 
-/// The traffic between pods can be disturbed, and connections be tried from inside of them.
+/// Traffic between pods can be disturbed, and connections can be attempted from inside pods.
 #[async_trait]
 pub trait Traffic: Send + Sync {
-    /// Puts a fault into effect, under an id of the caller's; one with the same id is replaced.
+    /// Injects a fault under a caller-chosen id, replacing any fault with that id.
     ///
     /// # Errors
     /// A party is not known, or a node refuses.
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error>;
 
-    /// Takes a fault away.
+    /// Heals a fault.
     ///
     /// # Errors
-    /// The cluster does not answer, or the fault was over before its time.
+    /// The cluster does not answer, or the fault ended prematurely.
     async fn restore(&self, id: &str) -> Result<(), Error>;
 
-    /// What a fault has done so far.
+    /// The fault's counters so far.
     ///
     /// # Errors
     /// There is no such fault, or the cluster does not answer.
@@ -58,15 +58,15 @@ pub trait Traffic: Send + Sync {
     /// Tries a connection from inside a pod's network, as its containers would.
     ///
     /// # Errors
-    /// It could not be tried.
+    /// The connection could not be attempted.
     async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error>;
 }
 
 /// Pods can be made to look busy to autoscalers.
 #[async_trait]
 pub trait PodLoad: Send + Sync {
-    /// Lets pods with these labels, also those that come later, use so many percent of the CPU that they ask for. The id is the
-    /// caller's; a load with the same one is replaced.
+    /// Makes current and future pods with these labels use `percent` of their CPU request. The caller chooses the id; a
+    /// load with the same id is replaced.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -78,43 +78,43 @@ pub trait PodLoad: Send + Sync {
         percent: u32,
     ) -> Result<(), Error>;
 
-    /// Takes the load away.
+    /// Removes the load.
     ///
     /// # Errors
     /// The cluster does not answer.
     async fn unload(&self, id: &str) -> Result<(), Error>;
 }
 
-/// Nodes can be stopped, frozen and disconnected as machines are. What is so already is no error.
+/// Nodes can be stopped, frozen and disconnected like machines. All operations are idempotent.
 #[async_trait]
 pub trait NodeLifecycle: Send + Sync {
-    /// Takes the power from a node: what ran there is dead, and nothing more is heard of it.
+    /// Powers a node off: its processes die and it stops reporting.
     ///
     /// # Errors
     /// The node refuses.
     async fn stop(&self, node: &str) -> Result<(), Error>;
 
-    /// Lets everything on a node stand still, silently.
+    /// Suspends all processes on a node without notice.
     ///
     /// # Errors
     /// The node refuses, or is stopped.
     async fn freeze(&self, node: &str) -> Result<(), Error>;
 
-    /// Takes a node off its network: it runs on, and neither hears anything nor is heard.
+    /// Disconnects a node from its network: it keeps running, but can neither send nor receive.
     ///
     /// # Errors
-    /// The node cannot be taken off.
+    /// The node cannot be disconnected.
     async fn disconnect(&self, node: &str) -> Result<(), Error>;
 
-    /// Starts a node that was stopped, lets one go on that was frozen, connects one that was disconnected.
+    /// Starts a stopped node, resumes a frozen one, or reconnects a disconnected one.
     ///
     /// # Errors
     /// The node refuses.
     async fn bring_back(&self, node: &str) -> Result<(), Error>;
 }
 
-/// The API server can be stopped. Whoever works through it can do nothing meanwhile: controllers, the scheduler, and kubelets as
-/// far as they need it. What is so already is no error.
+/// The API server can be stopped, which blocks its clients: controllers, the scheduler, and kubelets as far as they
+/// need it. All operations are idempotent.
 #[async_trait]
 pub trait ApiLifecycle: Send + Sync {
     /// Stops the scheduler: from then on new pods wait for a node, until [`ApiLifecycle::start_api`].
@@ -123,35 +123,35 @@ pub trait ApiLifecycle: Send + Sync {
     /// The cluster refuses.
     async fn stop_scheduler(&self) -> Result<(), Error>;
 
-    /// Stops the API server: open connections end, and new ones are refused.
+    /// Stops the API server: open connections are closed, and new ones are refused.
     ///
     /// # Errors
     /// The cluster refuses.
     async fn stop_api(&self) -> Result<(), Error>;
 
-    /// Starts it again with what it had stored, and the scheduler too.
+    /// Restarts the API server with its stored state, and the scheduler too.
     ///
     /// # Errors
     /// The cluster refuses.
     async fn start_api(&self) -> Result<(), Error>;
 }
 
-/// What nodes send can be shaped.
+/// The egress traffic of nodes can be shaped.
 #[async_trait]
 pub trait NodeNetwork: Send + Sync {
-    /// Lets an effect have everything that a node sends to others, in the place of one that is there.
+    /// Applies an effect to all of a node's traffic to other nodes, replacing any current effect.
     ///
     /// # Errors
     /// The node refuses.
     async fn shape(&self, node: &str, effect: Effect) -> Result<(), Error>;
 
-    /// Takes it away. A node of which nothing is shaped is no error.
+    /// Removes the effect. It is not an error if there is none.
     ///
     /// # Errors
     /// The node refuses.
     async fn unshape(&self, node: &str) -> Result<(), Error>;
 
-    /// What the effect has done so far; `None` where nothing is shaped.
+    /// The effect's counters so far; `None` if the node's traffic is not shaped.
     ///
     /// # Errors
     /// The node refuses.

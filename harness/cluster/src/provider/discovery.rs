@@ -1,14 +1,14 @@
-//! What a cluster that exists already has and lacks, as its API tells: nothing of it is assumed.
+//! Discovers the features of an existing cluster through its API.
 
 use super::kubeconfig::nodes::Nodes;
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use k8s_openapi::api::networking::v1::IngressClass;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::api::{Api, ListParams};
 use kube::{Resource, ResourceExt};
 use std::collections::BTreeMap;
 
-/// What was found, by what was looked for. What could not be asked says why.
+/// The discovered values by feature. The value of a failed query is its error.
 pub async fn discover(access: &Access, nodes: &Nodes) -> BTreeMap<String, String> {
     let (storage, ingress, kinds) = tokio::join!(
         classes::<StorageClass>(access, "storageclass.kubernetes.io/is-default-class"),
@@ -16,7 +16,7 @@ pub async fn discover(access: &Access, nodes: &Nodes) -> BTreeMap<String, String
         served(access),
     );
     let takes_pods = nodes.workers.len() + usize::from(nodes.quiet.is_some());
-    let quiet = nodes.quiet.as_ref().map_or("none is set aside".to_owned(), |node| format!("{node} is set aside"));
+    let quiet = nodes.quiet.as_ref().map_or("none is reserved".to_owned(), |node| format!("{node} is reserved"));
     let mut found: BTreeMap<String, String> = kinds.into_iter().collect();
     found.insert("storage classes".to_owned(), storage);
     found.insert("ingress classes".to_owned(), ingress);
@@ -34,7 +34,7 @@ where
             let is_default = |class: &K| class.annotations().get(mark).is_some_and(|value| value == "true");
             named(list.items.iter().map(|class| (class.name_any(), is_default(class))))
         }
-        Err(error) => format!("cannot be asked: {}", said(&error)),
+        Err(error) => format!("query failed: {}", error_message(&error)),
     }
 }
 
@@ -46,7 +46,7 @@ fn named(classes: impl Iterator<Item = (String, bool)>) -> String {
     }
 }
 
-/// Groups of the API that not every cluster has, and what each is.
+/// Optional API groups, each with its display name.
 const GROUPS: [(&str, &str); 2] =
     [("metrics API", "metrics.k8s.io"), ("kinds of the Prometheus operator", "monitoring.coreos.com")];
 
@@ -54,15 +54,15 @@ async fn served(access: &Access) -> Vec<(String, String)> {
     let groups = access.client.list_api_groups().await;
     let core = access.client.list_core_api_resources("v1").await;
     let of_groups = GROUPS.map(|(what, group)| {
-        let told = match &groups {
+        let status = match &groups {
             Ok(list) => served_or_not(list.groups.iter().any(|served| served.name == group)),
-            Err(error) => format!("cannot be asked: {}", said(error)),
+            Err(error) => format!("query failed: {}", error_message(error)),
         };
-        (what.to_owned(), told)
+        (what.to_owned(), status)
     });
     let ephemeral = match &core {
         Ok(list) => served_or_not(list.resources.iter().any(|resource| resource.name == "pods/ephemeralcontainers")),
-        Err(error) => format!("cannot be asked: {}", said(error)),
+        Err(error) => format!("query failed: {}", error_message(error)),
     };
     of_groups.into_iter().chain([("ephemeral containers".to_owned(), ephemeral)]).collect()
 }

@@ -1,11 +1,11 @@
-//! What gives us a cluster, and the capabilities over its nodes that the Kubernetes API does not give. The default provider, the
-//! embedded Kubernetes, is a crate of its own.
+//! Providers supply clusters, with capabilities beyond the Kubernetes API. The default provider, the embedded cluster,
+//! is a separate crate.
 //!
 //! - [`kubeconfig`]: a cluster that exists already and has other users
 //! - [`kind`]: clusters in Docker
 //! - [`beyond_api`]: what a cluster can do beyond the Kubernetes API
-//! - [`discovery`]: what a cluster that exists already has and lacks
-//! - [`remote`]: what the latter two have in common once they run
+//! - [`discovery`]: the features of an existing cluster
+//! - [`remote`]: the running cluster that the kubeconfig and kind providers share
 
 pub mod beyond_api;
 mod discovery;
@@ -26,7 +26,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio_util::sync::CancellationToken;
 
-/// A cluster that is wanted.
+/// The specification of a cluster to launch.
 #[derive(Debug, Clone)]
 pub struct ClusterSpec {
     /// Unique on this machine; names it for `cluster list` and `clean`.
@@ -35,28 +35,28 @@ pub struct ClusterSpec {
     pub run: String,
     /// Namespaces that the run will create.
     pub namespaces: Vec<String>,
-    /// What will be deployed.
+    /// The objects that will be deployed.
     pub objects: Vec<Value>,
-    /// What the system needs besides that is made before it: kinds and claims.
+    /// Prerequisites that are created before the system: CRDs and claims.
     pub beforehand: Vec<Value>,
-    /// Powers that its scenarios need. A cluster that has to be asked for them is asked for no others.
+    /// The capabilities that the scenarios need. Where permissions are checked, only these are checked.
     pub needs: BTreeSet<Capability>,
-    /// Nodes for the system under test. One more is there for what must not be disturbed.
+    /// The number of worker nodes for the system under test. The reserved node is additional.
     pub workers: u8,
     /// Where the images of the system come from.
     pub images: Vec<Image>,
-    /// It outlives this process.
+    /// Whether the cluster outlives this process.
     pub detached: bool,
     /// The port of the API on this machine; 0 lets the system choose.
     pub port: u16,
-    /// Decides what differs between clusters of a kind, such as how late some things are.
+    /// Seeds the cluster's random behaviour, such as its delays.
     pub seed: Seed,
-    /// Cancelled when nobody wants it any more.
+    /// Cancelled when the cluster is no longer needed.
     pub interrupted: CancellationToken,
 }
 
 impl ClusterSpec {
-    /// A cluster that nothing is deployed on by a run, with that many workers.
+    /// An empty cluster with that many worker nodes, on which no run deploys anything.
     pub fn bare(id: impl Into<String>, workers: u8) -> Self {
         let id = id.into();
         Self {
@@ -76,13 +76,13 @@ impl ClusterSpec {
     }
 }
 
-/// Gives clusters of one kind.
+/// Supplies clusters of one type.
 #[async_trait]
 pub trait Provider: Send + Sync {
     /// The name that `--cluster` knows it by.
     fn name(&self) -> &'static str;
 
-    /// Tells its clusters from those of others of the same kind, in the records of runs.
+    /// Distinguishes its clusters from those of other providers of the same type, in run records.
     fn key(&self) -> String {
         self.name().to_owned()
     }
@@ -97,7 +97,8 @@ pub trait Provider: Send + Sync {
         objects
     }
 
-    /// What pods of these objects ask for and do not get, though nodes claim to have it: a sentence. Real nodes claim what they have.
+    /// Describes resources that these objects' pods request and that nodes advertise but cannot supply. Real nodes
+    /// advertise only what they have.
     fn shortage(&self, _objects: &[Value]) -> Option<String> {
         None
     }
@@ -124,10 +125,10 @@ pub trait Provider: Send + Sync {
     /// What is missing, and what to do about it.
     async fn check(&self) -> Result<(), Error>;
 
-    /// Brings up a cluster. One that takes long is given up when it is interrupted; nothing of it is left then.
+    /// Launches a cluster. A slow launch is aborted on interrupt and leaves nothing behind.
     ///
     /// # Errors
-    /// Why it could not, and what to do about it.
+    /// Why the launch failed, and what to do about it.
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error>;
 
     /// Ids of all clusters there are, dead ones too.
@@ -142,10 +143,10 @@ pub trait Provider: Send + Sync {
     /// It is there but cannot be reached.
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error>;
 
-    /// Removes whatever there is of a cluster, however far its launch had come.
+    /// Removes everything that exists of a cluster, even a partly launched one.
     ///
     /// # Errors
-    /// What is left.
+    /// Some of it could not be removed.
     async fn discard(&self, id: &str) -> Result<(), Error>;
 }
 
@@ -162,13 +163,13 @@ pub trait Cluster: Send + Sync {
         None
     }
 
-    /// What an existing cluster was found to have and to lack, by what was looked for.
+    /// The discovered features of an existing cluster, by name.
     fn found(&self) -> BTreeMap<String, String> {
         BTreeMap::new()
     }
 
-    /// Whether it runs no images and has no machines of its own: an image that it does not know and a pod that has no room
-    /// say nothing about a deployment.
+    /// Whether the cluster runs no images and has no machines of its own, so that an unknown image or an unschedulable
+    /// pod says nothing about the deployment.
     fn is_simulated(&self) -> bool {
         false
     }
@@ -178,7 +179,7 @@ pub trait Cluster: Send + Sync {
         false
     }
 
-    /// What was late for a pod, of the delays that the option `--ideal` switches off.
+    /// The delays that affected a pod, of those that `--ideal` switches off.
     async fn met_delays(&self, _namespace: &str, _pod: &str) -> Vec<Delay> {
         vec![]
     }
@@ -235,23 +236,23 @@ pub trait Cluster: Send + Sync {
         Err(unsupported(Capability::NodeNetwork))
     }
 
-    /// Waits until the cluster has ended by itself or has not answered for too long, and says so. `progress` hears of a silence
-    /// before. Never returns where neither can be noticed.
+    /// Waits until the cluster has exited or has been unresponsive for too long, and returns that as an error.
+    /// `progress` is warned of unresponsiveness earlier. Never returns if neither can be detected.
     async fn ended(&self, _progress: &dyn Progress) -> Error {
         std::future::pending().await
     }
 
-    /// What a person who uses the cluster may want to know, each a sentence.
+    /// Notes for users of the cluster, one sentence each.
     async fn remarks(&self) -> Vec<String> {
         vec![]
     }
 
-    /// What only the cluster itself can tell.
+    /// Diagnostics that are not available through the Kubernetes API.
     async fn diagnostics(&self) -> Diagnostics {
         Diagnostics::default()
     }
 
-    /// The command that ends the cluster when it was retained.
+    /// The command that deletes the cluster if it was retained.
     fn ended_by(&self) -> String {
         format!("gauntlet cluster down {}", self.id())
     }
@@ -263,12 +264,12 @@ pub trait Cluster: Send + Sync {
     async fn shutdown(&self) -> Result<(), Error>;
 }
 
-/// What a cluster tells of itself when a cause is looked for.
+/// A cluster's own diagnostics.
 #[derive(Debug, Default)]
 pub struct Diagnostics {
-    /// What its own processes logged.
+    /// The log of the cluster's own processes.
     pub log: Option<String>,
-    /// The rules by which its network passes traffic on; `None` where only its nodes know them.
+    /// The cluster's packet forwarding rules; `None` if only its nodes know them.
     pub network_rules: Option<Result<String, Error>>,
 }
 
@@ -276,7 +277,7 @@ fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))
 }
 
-/// Ids of clusters are those of their run with two numbers behind.
+/// The run of a cluster: a cluster's id is the run's id followed by two numbers.
 fn run_of(id: &str) -> &str {
     let run = id.rsplitn(3, '-').nth(2);
     run.unwrap_or(id)

@@ -1,5 +1,5 @@
-//! A running cluster that a kubeconfig leads to, whoever made it: its capabilities are those of the Kubernetes API, of agents on
-//! its nodes where those may be, and of whoever made it.
+//! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
+//! (where allowed), and its backend.
 
 use super::beyond_api::{Containers, NodeLifecycle, NodeNetwork, Traffic};
 use super::kubeconfig::nodes::Nodes;
@@ -10,20 +10,20 @@ use async_trait::async_trait;
 use gauntlet_core::{Capability, Error};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Who made the cluster and can end it.
+/// The provider-specific part of a cluster, including its shutdown.
 #[async_trait]
 pub trait ClusterBackend: Send + Sync {
-    /// Why whoever rules over the cluster does not allow what a power takes; `None` where it is allowed.
+    /// Why the user lacks the permissions for a capability; `None` if it is allowed.
     fn denies(&self, _capability: Capability) -> Option<String> {
         None
     }
 
-    /// As [`Cluster::node_lifecycle`], where nodes are in its hands.
+    /// As [`Cluster::node_lifecycle`], if the backend controls the nodes.
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
         None
     }
 
-    /// As [`Cluster::node_network`], where it is in its hands.
+    /// As [`Cluster::node_network`], if the backend controls the nodes' network.
     fn node_network(&self) -> Option<&dyn NodeNetwork> {
         None
     }
@@ -38,7 +38,7 @@ pub trait ClusterBackend: Send + Sync {
         vec![]
     }
 
-    /// How a person ends the cluster, or what is ours on it.
+    /// The command that deletes the cluster, or Gauntlet's objects on it.
     fn ended_by(&self, id: &str) -> String {
         format!("gauntlet cluster down {id}")
     }
@@ -55,7 +55,7 @@ pub struct RemoteCluster {
     pub may_drain: bool,
     pub agents: Option<NodeAgents>,
     pub backend: Box<dyn ClusterBackend>,
-    /// What the cluster has and lacks.
+    /// The cluster's discovered features.
     pub found: BTreeMap<String, String>,
 }
 
@@ -70,7 +70,7 @@ impl Cluster for RemoteCluster {
     }
 
     fn capabilities(&self) -> BTreeSet<Capability> {
-        // Without a node set aside the clients would be drained themselves.
+        // Without a reserved node, a drain would evict the clients too.
         let drains = self.may_drain && self.nodes.quiet.is_some();
         let by_agents = self.agents.is_some();
         let has = [
@@ -90,7 +90,7 @@ impl Cluster for RemoteCluster {
     }
 
     fn missing_reason(&self, capability: Capability) -> Option<String> {
-        let agents = "there are no agents on its nodes, which --allow-node-faults allows";
+        let agents = "it has no node agents; they require --allow-node-faults";
         if let Some(why) = self.backend.denies(capability) {
             return Some(why);
         }
@@ -100,12 +100,10 @@ impl Cluster for RemoteCluster {
             }
             Capability::DrainNodes => Some(self.nodes.too_few()),
             Capability::HoldContainer | Capability::ShapeNetwork => Some(agents.to_owned()),
-            Capability::StopNode | Capability::NodeNetwork => {
-                Some("whoever made it does not start and stop nodes".to_owned())
-            }
-            Capability::LoseUnsynced => Some("its nodes keep what was not synced when they are stopped".to_owned()),
-            Capability::StopApi => Some("nobody can stop its API server and start it again".to_owned()),
-            Capability::LoadPods => Some("nobody can make its pods look busy".to_owned()),
+            Capability::StopNode | Capability::NodeNetwork => Some("this provider cannot stop nodes".to_owned()),
+            Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
+            Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
+            Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),
             Capability::MeasureProcessors => Some("its nodes may run on other machines".to_owned()),
             Capability::EnforcePolicies
             | Capability::EnterPods

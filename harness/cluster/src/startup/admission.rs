@@ -17,13 +17,13 @@ use std::time::Duration;
 /// Longer than policies take to admit a pod, and a program to make its first connection.
 const EARLY: Duration = Duration::from_secs(5);
 
-/// Exit codes of containers that could not be started, or that others ended: SIGKILL and SIGTERM.
+/// Exit codes of containers that could not be started, or were terminated by SIGKILL or SIGTERM.
 const NOT_BY_ITSELF: [i32; 3] = [128, 137, 143];
 
 /// The label that every namespace has.
 const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
-/// The policies of a cluster that admits new pods late; none of others.
+/// The cluster's NetworkPolicies if it admits new pods late; otherwise none.
 pub async fn late_policies(cluster: &dyn Cluster) -> Vec<NetworkPolicy> {
     if !cluster.admits_late() {
         return vec![];
@@ -38,7 +38,7 @@ pub async fn late_policies(cluster: &dyn Cluster) -> Vec<NetworkPolicy> {
     }
 }
 
-/// Whether the container of this problem ended by itself so soon that one of `policies` may not have admitted its pod yet.
+/// Whether the problem's container exited by itself so soon that one of `policies` may not have admitted its pod yet.
 pub fn may_be_too_early(problem: &Problem, snapshot: &Snapshot, policies: &[NetworkPolicy]) -> bool {
     let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return false };
     let pod = find(&snapshot.pods, (&problem.workload.namespace, pod));
@@ -73,7 +73,7 @@ fn concerns(policy: &NetworkPolicy, pod: &Pod) -> bool {
 }
 
 fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same: bool) -> bool {
-    // Addresses are known without their pods.
+    // An IP block applies without waiting for the pod to be known.
     if peer.ip_block.is_some() {
         return false;
     }
@@ -94,7 +94,7 @@ mod tests {
     use serde_json::{Value, json};
     use std::sync::Arc;
 
-    /// Whether it is said of a pod `migrate` with the label `app: migrate` whose container ended so, beside that policy.
+    /// Whether a pod `migrate` labelled `app: migrate`, whose container exited as given, was too early for `policy`.
     fn is_early(exit_code: i32, seconds: u32, restarts: i32, policy: &Value) -> bool {
         let end = json!({"exitCode": exit_code, "startedAt": "2026-01-01T00:00:00Z",
             "finishedAt": format!("2026-01-01T00:00:{seconds:02}Z")});

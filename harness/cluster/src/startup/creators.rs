@@ -7,10 +7,10 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
 
-/// What tells of the rights of accounts.
-const OF_RIGHTS: [&str; 5] = ["ServiceAccount", "Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding"];
+/// The kinds that determine the permissions of service accounts.
+const RBAC_KINDS: [&str; 5] = ["ServiceAccount", "Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding"];
 
-/// Which pods they are.
+/// Identifies the pods that may create missing objects.
 #[derive(Debug, Default)]
 pub(super) struct Creators {
     /// Accounts with their roles and bindings, where the cluster has no others.
@@ -18,13 +18,13 @@ pub(super) struct Creators {
 }
 
 impl Creators {
-    /// On a cluster that has nothing but these objects. On others, anybody may have given rights to an account.
+    /// For a cluster that contains only these objects. On other clusters, an account may have further permissions.
     pub fn among(objects: &[Value]) -> Self {
-        let objects = objects.iter().filter(|object| OF_RIGHTS.iter().any(|kind| object["kind"] == *kind));
+        let objects = objects.iter().filter(|object| RBAC_KINDS.iter().any(|kind| object["kind"] == *kind));
         Self { known: Some(objects.map(|object| Manifest { object: object.clone(), file: String::new() }).collect()) }
     }
 
-    /// Whether the pod has a token of an account that may create what the problem is the lack of.
+    /// Whether the pod has a token of an account that may create the problem's missing object.
     pub fn include(&self, pod: &Pod, problem: &Problem) -> bool {
         let Some(account) = account_with_token(pod) else { return false };
         let Some(known) = &self.known else { return account != "default" };

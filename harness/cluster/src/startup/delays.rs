@@ -11,7 +11,7 @@ pub async fn met_delays(cluster: &dyn Cluster, problem: &Problem) -> Vec<Delay> 
     met.into_iter().filter(|delay| may_cause(delay.kind, &problem.cause)).collect()
 }
 
-/// An answer of yesterday lets programs fail, and late images only let them be late.
+/// A stale DNS answer can make a program fail; a slow image pull only delays it.
 fn may_cause(delay: DelayKind, cause: &StartupCause) -> bool {
     match cause {
         StartupCause::NotReady { .. } => true,

@@ -1,14 +1,14 @@
-//! Commands that are certain to go on until somebody ends them. Whatever may end by itself is not among them.
+//! Detects commands that certainly run until they are terminated. Any command that might exit by itself is excluded.
 
 use k8s_openapi::api::core::v1::Container;
 
 const ENDLESS: [&str; 3] = ["sleep infinity", "sleep inf", "tail -f /dev/null"];
 
-/// Words with which a shell may leave a loop or end, also from a function or by a signal.
+/// Words with which a shell may leave a loop or exit, also from a function or by a signal.
 const MAY_END: [&str; 12] =
     ["break", "eval", "exec", "exit", "kill", "killall", "pkill", "return", "set", "shift", "source", "trap"];
 
-/// What a container runs and that never ends by itself.
+/// The container's command, if it never exits by itself.
 pub(super) fn endless(container: &Container) -> Option<String> {
     let words = [&container.command, &container.args].into_iter().flatten().flatten();
     let words: Vec<&str> = words.map(String::as_str).collect();
@@ -23,7 +23,7 @@ pub(super) fn endless(container: &Container) -> Option<String> {
     ENDLESS.contains(&command).then(|| command.to_owned())
 }
 
-/// The head of a loop without a condition that the script comes to and does not leave.
+/// The head of an unconditional loop that the script reaches and never leaves.
 fn endless_loop(script: &str) -> Option<&'static str> {
     let may_end = script.split(|c: char| !c.is_alphanumeric()).any(|word| MAY_END.contains(&word));
     let spaced = script.replace(['\n', ';'], " ; ");
@@ -48,7 +48,7 @@ fn endless_loop(script: &str) -> Option<&'static str> {
     (has_no_condition && is_reached(&words[..start]) && body.iter().enumerate().all(is_alone)).then_some(head)
 }
 
-/// Whether a script certainly comes to what follows these words: only simple commands stand before it.
+/// Whether a script certainly reaches what follows these words: only simple commands precede it.
 fn is_reached(before: &[&str]) -> bool {
     let text = before.join(" ");
     let is_closed = |quote: char| text.matches(quote).count().is_multiple_of(2);

@@ -1,4 +1,4 @@
-//! Whether it is worth waiting for the end of a job: a stand-in says nothing of it, and some commands never end.
+//! Whether to wait for a job to complete: with a stand-in its completion proves nothing, and some commands never exit.
 
 use super::endless::endless;
 use super::problems::{Workload, statuses};
@@ -11,10 +11,10 @@ use kube::ResourceExt;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long the end of jobs is awaited once everything else is up: a first run is to take less than three minutes.
+/// How long to wait for jobs once everything else is up: a first run should take less than three minutes.
 const AWAITED_FOR: Duration = Duration::from_secs(45);
 
-/// What a deployment lacks at its start where no contract says that its jobs have to end first.
+/// Tracks a deployment's startup when no contract requires its jobs to complete first.
 #[derive(Debug, Default)]
 pub struct AwaitedJobs {
     /// Since when everything else is up.
@@ -22,7 +22,8 @@ pub struct AwaitedJobs {
 }
 
 impl AwaitedJobs {
-    /// As [`unmet_conditions`], but that after a while a job is in order while it runs. `at` and `now` are the same moment.
+    /// As [`unmet_conditions`], except that after a while a running job counts as up. `at` and `now` are the same
+    /// moment.
     pub fn unmet_conditions(
         &mut self,
         at: Instant,
@@ -45,7 +46,7 @@ impl AwaitedJobs {
 }
 
 impl Workload {
-    /// The same, where a job is up while it runs.
+    /// A copy of the workload that, if it is a job, counts as up while it runs.
     pub fn without_end(&self) -> Self {
         Self { may_run_on: !self.is_serving(), ..self.clone() }
     }
@@ -57,31 +58,31 @@ impl Workload {
         runs.then(|| Duration::try_from(now.duration_since(started.0)).unwrap_or_default())
     }
 
-    /// Whether this is a job that has failed for good: nothing comes of waiting for it.
+    /// Whether this is a job that has failed permanently, so that waiting is pointless.
     pub fn has_failed(&self, snapshot: &Snapshot) -> bool {
         !self.is_serving()
             && find(&snapshot.jobs, self.place()).is_some_and(|job| job_condition(job, "Failed").is_some())
     }
 
-    /// Whether this is a job that runs on while a stand-in has a part in it: whether it ends, only the real programs can tell.
+    /// Whether this is a running job with a stand-in: only the real programs can show whether it completes.
     pub fn is_undecided(&self, snapshot: &Snapshot) -> bool {
         !self.is_serving() && self.pods(snapshot).any(|pod| runs_with_stand_in(pod))
     }
 
-    /// A command that this job runs and that never ends by itself.
+    /// A command of this job that never exits by itself.
     pub fn endless_command(&self, snapshot: &Snapshot) -> Option<String> {
-        // Containers that see each other's processes may end them.
+        // Containers that share a process namespace may kill each other's processes.
         let is_shared = |pod: &Pod| pod.spec.as_ref().is_some_and(|spec| spec.share_process_namespace == Some(true));
         let mut pods = self.pods(snapshot).filter(|pod| !self.is_serving() && !is_shared(pod));
         pods.find_map(|pod| running(pod).find_map(endless))
     }
 
-    /// The containers that keep this job from its end, by `pod/container`.
+    /// The containers that keep this job from completing, as `pod/container`.
     pub(crate) fn awaited_containers(&self, snapshot: &Snapshot) -> Vec<String> {
         self.awaited(snapshot).into_iter().map(|(pod, container)| format!("{pod}/{container}")).collect()
     }
 
-    /// The same, as names of a pod and of a container in it.
+    /// The containers that keep this job from completing, as pod and container names.
     pub(super) fn awaited(&self, snapshot: &Snapshot) -> Vec<(String, String)> {
         let pods = self.pods(snapshot).filter(|_| !self.is_serving());
         let names = |pod: &Pod| running(pod).map(|it| (pod.name_any(), it.name.clone())).collect::<Vec<_>>();
@@ -89,7 +90,7 @@ impl Workload {
     }
 }
 
-/// Containers of a pod that do its work and run.
+/// A pod's running containers, without init containers.
 fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
     let runs = move |container: &&Container| {
         let status = statuses(pod).find(|status| status.name == container.name);
@@ -100,7 +101,7 @@ fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
 
 fn runs_with_stand_in(pod: &Pod) -> bool {
     let mut all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
-    // A stand-in for work that is to end does so at once.
+    // A stand-in for finite work exits at once.
     let is_about_to_end = |it: &Container| is_stand_in(it) && it.command.iter().flatten().any(|word| word == ENDS);
     pod.metadata.deletion_timestamp.is_none() && all.any(is_stand_in) && running(pod).any(|it| !is_about_to_end(it))
 }
@@ -146,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_a_job_that_runs_on_with_a_stand_in() {
+    fn a_running_job_with_a_stand_in_is_not_awaited() {
         let real = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let (ends, stays) = (json!([PROGRAM, "agent", "listener", ENDS]), json!([PROGRAM, "standin", "worker"]));
         for (containers, is_awaited) in [
@@ -200,14 +201,14 @@ mod tests {
     }
 
     #[test]
-    fn what_a_job_is_awaited_for_is_named() {
+    fn the_running_container_of_an_awaited_job_is_named() {
         let snapshot = snapshot(&[("main", json!(["backup"]), true)]);
         let lacks = unmet_conditions(&[Workload::new("Job", "shop", "migrate")], &snapshot, now());
         assert_eq!(lacks, ["job migrate not complete (migrate-a/main still runs)"]);
     }
 
     #[test]
-    fn the_container_of_a_job_that_has_not_ended_is_named_so_that_its_log_can_be_told() {
+    fn an_incomplete_job_names_the_container_whose_log_to_show() {
         let snapshot = snapshot(&[("main", json!(["backup"]), true)]);
         let job = [Workload::new("Job", "shop", "migrate")];
         let found = unready(&job, &snapshot, &Existing::default(), &[], Duration::from_secs(300));

@@ -3,14 +3,14 @@
 //! - [`mod@problems`]: what keeps a workload from starting at one moment
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
-//! - [`admission`]: programs that end before network policies have admitted their pods
-//! - [`delays`]: what else was late for a pod
-//! - [`jobs`]: whether it is worth waiting for the end of a job, and for how long
-//! - [`endless`]: commands that never end
-//! - [`volumes`]: volumes that pods of other nodes keep
+//! - [`admission`]: programs that exit before network policies have admitted their pods
+//! - [`delays`]: other delays that affected a pod
+//! - [`jobs`]: whether to wait for a job to complete, and for how long
+//! - [`endless`]: commands that never exit
+//! - [`volumes`]: volumes held by pods on other nodes
 //!
-//! Many problems pass by themselves: programs exit until their database answers, and operators create Secrets. So each kind
-//! of problem is certain only after a time of its own.
+//! Many problems are transient: programs exit until their database answers, and operators create Secrets. So each kind
+//! of problem has its own grace period before it is certain.
 
 mod admission;
 mod creators;
@@ -41,7 +41,7 @@ use tokio::time::Instant;
 /// How long an object may be missing where nothing in the cluster could create it.
 const MISSING_FOR: Duration = Duration::from_secs(5);
 
-/// The same where a program with the right to could, such as an operator or a job that makes certificates.
+/// How long an object may be missing if a pod could create it, such as an operator or a certificate job.
 const MISSING_FOR_WITH_CREATORS: Duration = Duration::from_secs(60);
 
 /// How long an image may fail to be pulled: registries have short outages.
@@ -50,23 +50,23 @@ const IMAGE_FAILS_FOR: Duration = Duration::from_secs(30);
 /// How long the API may refuse pods: webhooks are slow to start.
 const REFUSED_FOR: Duration = Duration::from_secs(20);
 
-/// How long a pod may find no node where nodes neither come nor go: others may end and leave room.
+/// How long a pod may be unschedulable on a fixed set of nodes: other pods may exit and free up room.
 const NO_ROOM_FOR: Duration = Duration::from_secs(10);
 
-/// How long a ready pod may keep the volume of another one: an update may be about to end it.
+/// How long a ready pod may hold another pod's volume: an update may be about to terminate it.
 const IN_USE_FOR: Duration = Duration::from_secs(5);
 
-/// How long nothing may happen to pods that are not ready on a simulated cluster, beyond the time that their probes wait. What runs
-/// there starts at once.
+/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Programs there
+/// start at once.
 const STILL_FOR: Duration = Duration::from_secs(60);
 
-/// How long nothing may happen beside jobs that never end.
+/// How long pods may stay unchanged when only endless jobs remain.
 const ENDLESS_FOR: Duration = Duration::from_secs(5);
 
 /// Restarts before the third crash.
 const RESTARTS: i32 = 2;
 
-/// A problem and where it is, to know it again.
+/// Identifies a problem across observations.
 type Key = (Workload, Option<String>, Option<String>, Discriminant<StartupCause>);
 
 /// Follows the start of a deployment.
@@ -77,18 +77,18 @@ pub struct Startup {
     since: HashMap<Key, Instant>,
     /// How often each container had restarted when nothing else was starting any more, by pod and container.
     restarts: Option<Restarts>,
-    /// What is starting beside workloads with problems.
+    /// The pods that are still starting, apart from workloads with problems.
     starting: Option<Starting>,
-    /// The first look.
+    /// The time of the first observation.
     begun: Option<Instant>,
-    /// When what is to be seen of the pods last changed.
+    /// The pods' last observed state, and when it last changed.
     last_change: Option<(Vec<PodState>, Instant)>,
 }
 
 /// How often each container has restarted, by pod and container.
 type Restarts = HashMap<(String, String), i32>;
 
-/// Pods that are starting, since when nothing has happened to them, and the restarts of all pods at that time.
+/// Pods that are starting, the time of their last change, and the restarts of all pods at that time.
 #[derive(Debug)]
 struct Starting {
     pods: Vec<PodState>,
@@ -96,7 +96,7 @@ struct Starting {
     restarts: Restarts,
 }
 
-/// Of a pod: its name, whether it is ready, and of each container whether it runs and how often it restarted.
+/// A pod's name, whether it is ready, and for each container whether it runs and how often it restarted.
 type PodState = (String, bool, Vec<(bool, i32)>);
 
 impl Startup {
@@ -105,14 +105,14 @@ impl Startup {
         Self { is_simulated, ..Self::default() }
     }
 
-    /// The start of these objects. On a simulated cluster nobody but their pods creates others.
+    /// Follows the start of these objects. On a simulated cluster only their pods can create further objects.
     #[must_use]
     pub fn of(self, objects: &[serde_json::Value]) -> Self {
         let creators = if self.is_simulated { Creators::among(objects) } else { Creators::default() };
         Self { creators, ..self }
     }
 
-    /// Those of the present problems that will not pass by themselves.
+    /// The current problems that will not resolve by themselves.
     pub fn certain(
         &mut self,
         now: Instant,
@@ -142,8 +142,9 @@ impl Startup {
         certain
     }
 
-    /// The restarts when anything last happened to what is starting, where nothing more will: a crash loop has nothing to wait for
-    /// then. On a real cluster programs may take long to start, and jobs take as long as their work.
+    /// The restart counts at the last change, if the starting workloads have stalled: a crash loop then has no
+    /// dependency to wait for. Never on a real cluster, where programs may start slowly, nor for jobs, whose work may
+    /// take any time.
     fn restarts_at_standstill(
         &mut self,
         now: Instant,
@@ -204,7 +205,8 @@ impl Startup {
             StartupCause::PodsRefused { .. } => lasts >= REFUSED_FOR && self.restarts.is_some(),
             StartupCause::VolumeInUse { .. } => lasts >= IN_USE_FOR,
             StartupCause::JobFailed { .. } => true,
-            // A program may exit until others answer: only a crash counts that came after a start beside all others.
+            // A program may exit until its dependencies answer: a crash counts only if it started after everything
+            // else.
             StartupCause::CrashLoop { restarts, .. } => {
                 let key = (problem.pod.clone().unwrap_or_default(), problem.container.clone().unwrap_or_default());
                 let before = self.restarts.as_ref().map(|all| all.get(&key).copied().unwrap_or(0));
@@ -222,7 +224,7 @@ fn pod_state(pod: &Pod) -> PodState {
     (pod.name_any(), is_ready(pod), problems::statuses(pod).map(|it| (runs(it), it.restart_count)).collect())
 }
 
-/// How long the pod's probes wait before they ask for the first time.
+/// The longest initial delay of the pod's startup and readiness probes.
 fn first_answer_after(pod: &Pod) -> Duration {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     let probes = containers.flat_map(|container| [&container.startup_probe, &container.readiness_probe]);
@@ -230,7 +232,7 @@ fn first_answer_after(pod: &Pod) -> Duration {
     Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
 }
 
-/// How long a pod to which nothing happens may take until it is ready: what its probes allow once its containers run.
+/// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.
 fn ready_within(pod: &Pod) -> Duration {
     let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
     let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());

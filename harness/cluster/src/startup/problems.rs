@@ -19,9 +19,9 @@ pub struct Workload {
     pub kind: String,
     pub namespace: String,
     pub name: String,
-    /// A job that is deleted some time after its end: where it is gone, it has ended.
+    /// A job that is deleted some time after it finishes: if it is missing, it has finished.
     pub is_deleted_at_end: bool,
-    /// A job whose end nobody waits for: it is up while it runs.
+    /// A job whose completion is not awaited: it is up while it runs.
     pub may_run_on: bool,
 }
 
@@ -37,7 +37,7 @@ pub struct Problem {
 const RUN_PODS: [&str; 7] =
     ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];
 
-/// Those of the objects that run pods as soon as they are applied.
+/// The objects that run pods as soon as they are applied.
 pub fn workloads(objects: &[Value]) -> Vec<Workload> {
     let workload = |object: &Value| {
         let kind = object["kind"].as_str()?;
@@ -93,7 +93,7 @@ pub fn unready(
         let cause = StartupCause::NotReady { after_us, message };
         let (pod, container) = match pod {
             Some(pod) => (Some(pod.name_any()), container),
-            // The pod of a job is ready while it runs. What it says tells what it waits for.
+            // A job's pod is ready while it runs. Its log shows what it is waiting for.
             None => workload.awaited(snapshot).into_iter().next().unzip(),
         };
         Problem { workload: workload.clone(), pod, container, cause }
@@ -136,15 +136,15 @@ impl Workload {
         }
     }
 
-    /// `ready` of `wanted` pods, or `None` when the object has not been seen or acted upon. Its status follows what becomes of
-    /// its pods, so that only those count that are there.
+    /// The `ready` and `wanted` pods, or `None` if the object has not been seen or reconciled. Its status lags behind
+    /// its pods, so only existing ready pods count.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
         let (ready, wanted) = counts(&self.kind, self.place(), snapshot)?;
         let pods = self.pods(snapshot).filter(|pod| is_ready(pod)).count();
         Some((ready.min(i32::try_from(pods).unwrap_or(i32::MAX)), wanted))
     }
 
-    /// What it lacks where not all of its pods are ready, and why: in words.
+    /// Describes how many pods are ready and why others are not; `None` if the workload is up.
     pub fn shortfall(&self, snapshot: &Snapshot) -> Option<String> {
         let refused = match self.refusal(snapshot) {
             Some(StartupCause::PodsRefused { message }) => Some(message),
@@ -227,7 +227,7 @@ impl Workload {
         let specs = self.template(snapshot).into_iter().chain(pods().filter_map(|pod| pod.spec.as_ref()));
         let missing: BTreeSet<String> = specs.flat_map(|spec| existing.missing(&self.namespace, spec)).collect();
         if !missing.is_empty() {
-            // What else is wrong follows from it.
+            // Any other problem is a consequence of the missing objects.
             let cause = |object| StartupCause::MissingObject { object };
             return missing.into_iter().map(|object| of(None, None, cause(object))).collect();
         }
@@ -252,7 +252,7 @@ impl Workload {
         failures.max_by(|one, other| one.0.cmp(&other.0)).map(|(_, pod, container)| (pod, container))
     }
 
-    /// What the cluster says of the workload itself: that its job has failed, or that its pods are refused.
+    /// A problem in the workload's own status: its job has failed, or its pods are refused.
     fn refusal(&self, snapshot: &Snapshot) -> Option<StartupCause> {
         if self.kind == "Job" {
             let job = find(&snapshot.jobs, self.place())?;
@@ -272,14 +272,15 @@ impl Workload {
         Some(StartupCause::PodsRefused { message: refused.message.clone().unwrap_or_default() })
     }
 
-    /// Only a Deployment says in its status that the API refuses its pods. Of others, events tell, as long as there is no pod.
+    /// Only a Deployment's status shows that the API refuses its pods. For other kinds, events show it while there is
+    /// no pod.
     fn refused_pods(&self, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         let message = existing.event_message(&self.kind, &self.namespace, &self.name)?;
         let has_none = self.pods(snapshot).next().is_none();
         has_none.then(|| StartupCause::PodsRefused { message: message.to_owned() })
     }
 
-    /// What its pods will be, for a workload that cannot even create them.
+    /// The workload's pod template, for a workload that cannot even create its pods.
     fn template<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a PodSpec> {
         let place = self.place();
         match self.kind.as_str() {
@@ -300,7 +301,7 @@ fn has_succeeded(pod: &Pod) -> bool {
     pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded")
 }
 
-/// Of its init containers first, in the order in which they run.
+/// The pod's container statuses, init containers first, in the order in which they run.
 pub(super) fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     let status = pod.status.as_ref();
     let initial = status.and_then(|status| status.init_container_statuses.as_ref());
@@ -318,7 +319,7 @@ fn unscheduled(pod: &Pod) -> Option<StartupCause> {
     Some(StartupCause::NotScheduled { message: refusal.message.clone().unwrap_or_default() })
 }
 
-/// Why the container does not run, where the node waits before it tries again.
+/// Why the container is not running, if the node is waiting to retry it.
 fn stuck(status: &ContainerStatus) -> Option<StartupCause> {
     let waiting = status.state.as_ref()?.waiting.as_ref()?;
     let message = waiting.message.clone().unwrap_or_default();

@@ -9,26 +9,28 @@ use kube::ResourceExt;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Names by kind and namespace. A kind that could not be listed is absent, and nothing is said of it.
+/// The names of existing objects by kind and namespace. A kind that could not be listed is absent and is never reported
+/// as missing.
 #[derive(Debug, Default, Clone)]
 pub struct Existing {
     names: BTreeMap<&'static str, BTreeSet<(String, String)>>,
     /// The storage class of each claim that names one.
     classes: BTreeMap<(String, String), String>,
-    /// Claims that have their volume.
+    /// Claims that are bound.
     bound: BTreeSet<(String, String)>,
-    /// Claims whose volume one node can have at a time.
+    /// Claims whose volume can be attached to only one node at a time.
     exclusive: BTreeSet<(String, String)>,
-    /// Pods whose node could not get a volume, since another one had it.
+    /// Pods with a Multi-Attach error: their volume was attached to another node.
     kept_out: BTreeSet<(String, String)>,
-    /// Who makes the volumes of each storage class.
+    /// The provisioner of each storage class.
     provisioners: BTreeMap<String, String>,
-    /// What events last told, by kind, namespace and name of their objects: why the API refuses pods, and what probes of pods found.
+    /// The last event message by kind, namespace and name of its object: why the API refuses pods, or why a probe
+    /// failed.
     events: BTreeMap<[String; 3], String>,
 }
 
 impl Existing {
-    /// What exists now in these namespaces.
+    /// Lists the existing objects in these namespaces.
     pub async fn read(access: &Access, namespaces: &BTreeSet<String>) -> Self {
         let mut existing = Self::default();
         for kind in [
@@ -39,7 +41,7 @@ impl Existing {
             ApiResource::erase::<StorageClass>(&()),
             ApiResource::erase::<CSIDriver>(&()),
         ] {
-            let places: Vec<Option<&str>> = if OF_CLUSTER.contains(&kind.kind.as_str()) {
+            let places: Vec<Option<&str>> = if CLUSTER_SCOPED.contains(&kind.kind.as_str()) {
                 vec![None]
             } else {
                 namespaces.iter().map(|namespace| Some(namespace.as_str())).collect()
@@ -66,8 +68,8 @@ impl Existing {
             (object.namespace.clone().unwrap_or_default(), object.name.clone().unwrap_or_default())
         };
         self.kept_out.extend(events.iter().filter(is_kept_out).map(place));
-        let tells = |event: &Event| matches!(event.reason.as_deref(), Some("FailedCreate" | "Unhealthy"));
-        for event in events.into_iter().filter(tells) {
+        let is_relevant = |event: &Event| matches!(event.reason.as_deref(), Some("FailedCreate" | "Unhealthy"));
+        for event in events.into_iter().filter(is_relevant) {
             let object = event.involved_object;
             let place = [object.kind, object.namespace, object.name].map(Option::unwrap_or_default);
             self.events.insert(place, event.message.unwrap_or_default());
@@ -111,17 +113,17 @@ impl Existing {
         }
     }
 
-    /// Whether it exists, of the kinds that pods refer to.
+    /// Whether an object exists; only for the kinds that pods refer to.
     pub fn has(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.names.get(kind).is_some_and(|names| names.contains(&(namespace.to_owned(), name.to_owned())))
     }
 
-    /// Whether one node at a time can have the volume of this claim.
+    /// Whether the claim's volume can be attached to only one node at a time.
     pub(super) fn is_exclusive(&self, namespace: &str, claim: &str) -> bool {
         self.exclusive.contains(&(namespace.to_owned(), claim.to_owned()))
     }
 
-    /// Whether the pod's node could not get a volume, since another one had it.
+    /// Whether the pod had a Multi-Attach error.
     pub(super) fn was_kept_out(&self, namespace: &str, pod: &str) -> bool {
         self.kept_out.contains(&(namespace.to_owned(), pod.to_owned()))
     }
@@ -132,11 +134,11 @@ impl Existing {
     }
 
     fn lacks(&self, kind: &str, namespace: &str, name: &str) -> bool {
-        let namespace = if OF_CLUSTER.contains(&kind) { "" } else { namespace };
+        let namespace = if CLUSTER_SCOPED.contains(&kind) { "" } else { namespace };
         self.names.get(kind).is_some_and(|names| !names.contains(&(namespace.to_owned(), name.to_owned())))
     }
 
-    /// What these pods refer to and does not exist, as `kind name`.
+    /// The missing objects that these pods refer to, as `kind name`.
     pub fn missing(&self, namespace: &str, spec: &PodSpec) -> Vec<String> {
         let references = references(spec);
         let objects = references.iter().filter(|(kind, name)| self.lacks(kind, namespace, name));
@@ -149,7 +151,7 @@ impl Existing {
         objects.chain(classes).collect::<BTreeSet<String>>().into_iter().collect()
     }
 
-    /// A driver with a `CSIDriver` object that is still to make a volume of these pods.
+    /// A driver with a `CSIDriver` object that has yet to provision a volume of these pods.
     pub(super) fn awaited_driver(&self, namespace: &str, spec: &PodSpec) -> Option<String> {
         let mut drivers = references(spec).into_iter().filter_map(|(kind, name)| match kind {
             DRIVER => Some(name),
@@ -172,8 +174,8 @@ const CLASS: &str = "StorageClass";
 const DRIVER: &str = "CSIDriver";
 const KINDS: [&str; 6] = [CONFIG_MAP, SECRET, ACCOUNT, CLAIM, CLASS, DRIVER];
 
-/// Those that are in no namespace.
-const OF_CLUSTER: [&str; 2] = [CLASS, DRIVER];
+/// The cluster-scoped kinds.
+const CLUSTER_SCOPED: [&str; 2] = [CLASS, DRIVER];
 
 fn named_class(claim: &DynamicObject) -> Option<String> {
     claim.data["spec"]["storageClassName"].as_str().filter(|class| !class.is_empty()).map(str::to_owned)

@@ -44,7 +44,7 @@ fn seconds(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
 
-/// The causes that are certain after these looks, each at its second.
+/// The causes that are certain after these observations, each at its second.
 fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)]) -> Vec<StartupCause> {
     let (workloads, start) = (both(), Instant::now());
     let mut startup = Startup::new(is_simulated);
@@ -71,7 +71,7 @@ fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
 }
 
 #[test]
-fn a_crash_loop_is_certain_once_nothing_more_happens_to_what_is_starting() {
+fn a_crash_loop_is_certain_once_starting_workloads_stall() {
     let crash = |restarts| waiting("CrashLoopBackOff", restarts);
     let (one, two, three) = (crash(1), crash(2), crash(3));
     for (is_simulated, looks, expected) in [
@@ -111,7 +111,7 @@ fn a_pod_has_the_time_that_its_probes_allow_to_become_ready() {
 }
 
 #[test]
-fn what_is_not_ready_is_told_with_the_time_since_the_start() {
+fn not_ready_reports_the_time_since_the_start() {
     let running = |restarts| {
         json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
             "state": {"running": {}}})
@@ -209,7 +209,7 @@ fn a_volume_that_is_still_to_come_from_a_driver_names_it() {
 }
 
 #[test]
-fn a_workload_that_nobody_creates_is_missing() {
+fn a_workload_that_was_never_created_is_missing() {
     let worker = Workload::new("StatefulSet", "shop", "worker");
     let snapshot = snapshot(&waiting("ContainerCreating", 0), true);
     let found = problems(&[worker], &snapshot, &Existing::default());
@@ -234,7 +234,7 @@ fn a_registry_may_have_a_short_outage_but_a_simulated_cluster_has_none_and_an_in
 }
 
 #[test]
-fn what_is_not_ready_at_the_deadline_is_named_with_what_is_missing() {
+fn an_unready_workload_is_reported_with_its_probe_failure() {
     let running = json!({"name": "main", "image": "i", "imageID": "", "ready": false, "restartCount": 0,
         "state": {"running": {}}});
     let event = json!({"metadata": {"name": "e"}, "reason": "Unhealthy", "message": "Readiness probe failed: refused",

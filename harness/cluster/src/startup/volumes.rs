@@ -1,4 +1,4 @@
-//! Pods that wait for a volume which a pod of the same workload keeps on another node.
+//! Pods that wait for a volume which a pod of the same workload holds on another node.
 
 use super::problems::{Workload, statuses};
 use super::references::Existing;
@@ -14,7 +14,7 @@ const REVISION: &str = "pod-template-hash";
 impl Workload {
     /// Why the pod does not get its volume, where that is in use by a ready pod of this workload.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
-        // The event about it stays when the pod has got its volume.
+        // The Multi-Attach event remains after the pod has got its volume.
         let has_begun = statuses(pod)
             .any(|it| it.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some()));
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
@@ -62,7 +62,7 @@ mod tests {
         Arc::new(serde_json::from_value(pod).unwrap())
     }
 
-    fn existing(mode: &str, is_told: bool) -> Existing {
+    fn existing(mode: &str, has_event: bool) -> Existing {
         let mut existing = Existing::default();
         let metadata = json!({"name": "data", "namespace": "shop"});
         let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata,
@@ -71,7 +71,7 @@ mod tests {
         let message = "Multi-Attach error for volume \"pvc-1\" Volume is already used by pod(s) a";
         let event = json!({"metadata": {"name": "e"}, "reason": "FailedAttachVolume", "message": message,
             "involvedObject": {"kind": "Pod", "namespace": "shop", "name": "b"}});
-        existing.note_events(if is_told { vec![serde_json::from_value(event).unwrap()] } else { vec![] });
+        existing.note_events(if has_event { vec![serde_json::from_value(event).unwrap()] } else { vec![] });
         existing
     }
 
@@ -79,7 +79,7 @@ mod tests {
     fn a_volume_is_kept_by_a_ready_pod_of_the_workload_on_another_node() {
         let in_use = |is_update| Some(StartupCause::VolumeInUse { claim: "data".into(), pod: "a".into(), is_update });
         let (waits, runs) = (json!({"waiting": {"reason": "ContainerCreating"}}), json!({"running": {}}));
-        for (revision, node, state, mode, is_told, is_other_ready, expected) in [
+        for (revision, node, state, mode, has_event, is_other_ready, expected) in [
             ("1", "n2", &waits, "ReadWriteOnce", true, true, in_use(false)),
             ("2", "n2", &waits, "ReadWriteOnce", true, true, in_use(true)),
             ("1", "n1", &waits, "ReadWriteOnce", true, true, None),
@@ -93,8 +93,8 @@ mod tests {
             let pods = vec![pod("a", "1", "n1", &runs, is_other_ready), waiting.clone()];
             let snapshot = Snapshot { pods, ..Snapshot::default() };
             let workload = Workload::new("Deployment", "shop", "web");
-            let found = workload.kept_volume(&waiting, &snapshot, &existing(mode, is_told));
-            assert_eq!(found, expected, "{revision} {node} {state} {mode} {is_told} {is_other_ready}");
+            let found = workload.kept_volume(&waiting, &snapshot, &existing(mode, has_event));
+            assert_eq!(found, expected, "{revision} {node} {state} {mode} {has_event} {is_other_ready}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Powers over a cluster of kind that runs: Docker has its nodes in hand.
+//! The capabilities of a running kind cluster, implemented through Docker.
 
 use super::{Kind, cluster_name, ingress, outage, shaping};
 use crate::access::Access;
@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use gauntlet_core::Error;
 use std::path::PathBuf;
 
-/// Who made a cluster of kind.
+/// The backend of a kind cluster.
 pub(super) struct KindBackend {
     pub by: Kind,
     pub docker: PathBuf,
@@ -33,7 +33,7 @@ impl ClusterBackend for KindBackend {
     async fn remarks(&self, id: &str) -> Vec<String> {
         match ingress::remark(&self.docker, &cluster_name(id)).await {
             Ok(remark) => remark.into_iter().collect(),
-            Err(trouble) => vec![format!("where an ingress controller is reached is not known: {trouble}")],
+            Err(error) => vec![format!("cannot determine the ingress address: {error}")],
         }
     }
 

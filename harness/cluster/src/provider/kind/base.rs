@@ -1,11 +1,11 @@
-//! The image whose libraries the agent's image is built with: of the distribution that this program runs on, since there
-//! it starts for sure. An older C library than the one that a program was linked with does not start it.
+//! The base image for the agent's image. It matches the host's distribution, because a program does not start with an
+//! older C library than it was linked against.
 
-/// Where a distribution says what it is.
+/// The file that identifies the distribution.
 const OS_RELEASE: &str = "/etc/os-release";
 
-/// For distributions whose own images the Dockerfile, which installs by `apt-get`, cannot use.
-const OTHERWISE: &str = "debian:12-slim";
+/// The fallback for distributions whose images the Dockerfile, which uses `apt-get`, cannot use.
+const FALLBACK: &str = "debian:12-slim";
 
 /// The base for this machine.
 pub fn of_this_machine() -> String {
@@ -18,11 +18,11 @@ fn base(os_release: &str) -> String {
         let line = os_release.lines().find_map(|line| line.trim().strip_prefix(key)?.strip_prefix('='))?;
         Some(line.trim_matches(['"', '\''])).filter(|value| !value.is_empty())
     };
-    // Debian in the making has no number yet.
+    // Debian testing has no version number.
     match (value("ID"), value("VERSION_ID").or(value("VERSION_CODENAME"))) {
         (Some("debian"), Some(version)) => format!("debian:{version}-slim"),
         (Some("ubuntu"), Some(version)) => format!("ubuntu:{version}"),
-        _ => OTHERWISE.to_owned(),
+        _ => FALLBACK.to_owned(),
     }
 }
 
@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_base_is_of_the_distribution_that_this_program_runs_on() {
+    fn the_base_matches_the_host_distribution() {
         for (os_release, expected) in [
             ("PRETTY_NAME=\"Debian GNU/Linux 12\"\nVERSION_ID=\"12\"\nID=debian\n", "debian:12-slim"),
             ("VERSION_CODENAME=bookworm\nID=debian\nVERSION_ID=\"13\"", "debian:13-slim"),
@@ -39,10 +39,10 @@ mod tests {
             ("NAME=\"Ubuntu\"\nVERSION_ID=\"24.04\"\nID=ubuntu\nID_LIKE=debian\n", "ubuntu:24.04"),
             ("ID='ubuntu'\nVERSION_ID='22.04'\n", "ubuntu:22.04"),
             // Neither has what the Dockerfile needs.
-            ("ID=fedora\nVERSION_ID=42\n", OTHERWISE),
-            ("ID=debian\n", OTHERWISE),
-            ("ID=debian\nVERSION_ID=\n", OTHERWISE),
-            ("", OTHERWISE),
+            ("ID=fedora\nVERSION_ID=42\n", FALLBACK),
+            ("ID=debian\n", FALLBACK),
+            ("ID=debian\nVERSION_ID=\n", FALLBACK),
+            ("", FALLBACK),
         ] {
             assert_eq!(base(os_release), expected, "{os_release}");
         }

@@ -1,7 +1,7 @@
-//! Programs that are told what to do: within a deadline, and with their own last words where they fail.
+//! Runs external programs with a deadline, and reports the tail of their output when they fail.
 //!
-//! Each has a process group of its own. So Ctrl-C on the terminal ends none of them, cleaning up least of all; and who
-//! gives one up, by a deadline or because the run is interrupted, ends what it has started, too.
+//! Each has its own process group. So Ctrl-C in the terminal kills none of them, which matters most during cleanup; and
+//! cancelling one, on a timeout or an interrupt, also kills its children.
 
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -17,10 +17,9 @@ use std::time::Duration;
 use tokio::process::Command;
 
 /// Lines of a failed program's standard error that are repeated.
-const LAST_WORDS: usize = 8;
+const TAIL_LINES: usize = 8;
 
-/// Starts a program that holds what is its standard input, and so does whoever it starts: what a shell has opened is
-/// passed on.
+/// Starts a program with the shell's standard input moved to descriptor 9, which the program and its children inherit.
 const HOLDING: &str = r#"exec "$0" "$@" 9<&0 < /dev/null"#;
 
 /// One call of a program.
@@ -41,14 +40,14 @@ impl Call {
         self
     }
 
-    /// The program and everybody that it starts hold the file open as long as they live. By the file they are found and
-    /// ended by whoever gives them up, so the end of this call is not theirs.
+    /// The program and all its descendants hold the file open while they live. Cleanup finds and kills them through the
+    /// file, so dropping this call does not kill them.
     pub fn holding(mut self, file: File) -> Self {
         self.held = Some(file);
         self
     }
 
-    fn said(&self) -> String {
+    fn command_line(&self) -> String {
         let name = self.program.file_name().unwrap_or(self.program.as_os_str()).to_string_lossy();
         let words: Vec<_> = self.arguments.iter().map(|argument| argument.to_string_lossy()).collect();
         format!("`{name} {}`", words.join(" "))
@@ -71,32 +70,34 @@ impl Call {
         command
     }
 
-    /// Runs it to its end. What it printed on standard output.
+    /// Runs the program to completion and returns its standard output.
     ///
     /// # Errors
-    /// It cannot be started, does not end within its time, or fails: its last words.
+    /// The program cannot be started, times out, or fails; a failure includes the tail of its output.
     pub async fn run(self) -> Result<String, Error> {
-        let (said, within, is_found_again) = (self.said(), self.within, self.held.is_some());
-        // The command is dropped at once: it would keep open what the program is to hold alone.
+        let (command_line, within, holds_file) = (self.command_line(), self.within, self.held.is_some());
+        // Drop the command at once: it would keep open the file that only the program should hold.
         let child = self.command().spawn();
-        let child = child.map_err(|error| Error::harness(format!("cannot run {said}: {error}")))?;
-        let leader = child.id().filter(|_| !is_found_again);
+        let child = child.map_err(|error| Error::harness(format!("cannot run {command_line}: {error}")))?;
+        let leader = child.id().filter(|_| !holds_file);
         let mut ended = pin!(child.wait_with_output());
-        // Dropped before the child is, so that the number still means this group.
+        // Dropped before the child, so that the id still refers to this group.
         let mut group = Group::of(leader);
         let output = match tokio::time::timeout(within, ended.as_mut()).await {
-            Err(_) => return Err(Error::harness(format!("{said} did not end within {}", HumanDuration(within)))),
-            Ok(output) => output.with_context(|| format!("cannot wait for {said}"))?,
+            Err(_) => {
+                return Err(Error::harness(format!("{command_line} did not exit within {}", HumanDuration(within))));
+            }
+            Ok(output) => output.with_context(|| format!("cannot wait for {command_line}"))?,
         };
         group.has_ended();
         if !output.status.success() {
-            return Err(Error::harness(format!("{said} failed ({}):{}", output.status, last_words(&output))));
+            return Err(Error::harness(format!("{command_line} failed ({}):{}", output.status, output_tail(&output))));
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 }
 
-/// A program and what it has started; killed when it is given up.
+/// A program's process group; killed on drop.
 struct Group(Option<Pid>);
 
 impl Group {
@@ -112,19 +113,19 @@ impl Group {
 impl Drop for Group {
     fn drop(&mut self) {
         if let Some(group) = self.0 {
-            // It may end by itself in this very moment.
+            // It may have just exited.
             let _ = killpg(group, Signal::SIGKILL);
         }
     }
 }
 
-/// The end of what a failed program said, each line on one of its own.
-fn last_words(output: &Output) -> String {
+/// The last lines of a failed program's output, indented.
+fn output_tail(output: &Output) -> String {
     let text = if output.stderr.is_empty() { &output.stdout } else { &output.stderr };
     let text = String::from_utf8_lossy(text);
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
-    let last = &lines[lines.len().saturating_sub(LAST_WORDS)..];
-    if last.is_empty() { " it said nothing".to_owned() } else { format!("\n  {}", last.join("\n  ")) }
+    let last = &lines[lines.len().saturating_sub(TAIL_LINES)..];
+    if last.is_empty() { " no output".to_owned() } else { format!("\n  {}", last.join("\n  ")) }
 }
 
 #[cfg(test)]
@@ -136,21 +137,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_failure_ends_with_the_programs_own_last_words() {
-        let trouble = shell("seq 1 20 >&2; exit 3", Duration::from_secs(10)).run().await.unwrap_err();
+    async fn a_failure_includes_the_output_tail() {
+        let error = shell("seq 1 20 >&2; exit 3", Duration::from_secs(10)).run().await.unwrap_err();
         let words: Vec<String> = (13..=20).map(|n| format!("  {n}")).collect();
         let expected = format!("`sh -c seq 1 20 >&2; exit 3` failed (exit status: 3):\n{}", words.join("\n"));
-        assert_eq!(trouble.message, expected);
+        assert_eq!(error.message, expected);
     }
 
     #[tokio::test]
-    async fn a_program_that_does_not_end_is_given_up() {
-        let trouble = shell("sleep 60", Duration::from_millis(50)).run().await.unwrap_err();
-        assert!(trouble.message.ends_with("did not end within 50ms"), "{trouble}");
+    async fn a_hanging_program_times_out() {
+        let error = shell("sleep 60", Duration::from_millis(50)).run().await.unwrap_err();
+        assert!(error.message.ends_with("did not exit within 50ms"), "{error}");
     }
 
     #[tokio::test]
-    async fn what_a_program_has_started_ends_with_it_when_it_is_given_up() {
+    async fn cancelling_a_call_kills_the_programs_children() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("started");
         let script = format!("sleep 600 & echo $! > {0}.new; mv {0}.new {0}; wait", file.display());
@@ -165,19 +166,19 @@ mod tests {
         let started: i32 = std::fs::read_to_string(&file).unwrap().trim().parse().unwrap();
         let until = tokio::time::Instant::now() + Duration::from_secs(60);
         while runs(started) {
-            assert!(tokio::time::Instant::now() < until, "process {started} goes on");
+            assert!(tokio::time::Instant::now() < until, "process {started} is still running");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
-    /// What is dead and only waits for its parent to notice does not.
+    /// Whether a process is running; a zombie is not.
     fn runs(process: i32) -> bool {
         let status = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
         !matches!(status.rsplit(") ").next().and_then(|rest| rest.chars().next()), None | Some('Z' | 'X'))
     }
 
     #[tokio::test]
-    async fn what_it_prints_is_the_result() {
+    async fn stdout_is_returned() {
         assert_eq!(shell("echo yes", Duration::from_secs(10)).run().await.unwrap(), "yes\n");
     }
 }

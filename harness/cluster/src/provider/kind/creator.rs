@@ -1,8 +1,8 @@
-//! Who creates a cluster: kind, and the clients of Docker that it starts. All of them hold one lock, so that it tells
-//! whether anybody still creates, whoever of them and of the run has died since.
+//! The processes that create a cluster: kind and the Docker clients that it starts. All hold one lock, which shows
+//! whether creation is still in progress even if some of them, or the run, have died.
 //!
-//! What a client has asked the engine for is made also when that client is killed, and appears when nobody expects it any
-//! more. So kind alone is ended, which then asks for nothing new, and its clients are let to come to their end.
+//! The engine completes a request even if its client is killed, so a container could appear after cleanup. Therefore
+//! only kind is killed, which stops new requests, and its clients are allowed to finish.
 
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -15,28 +15,28 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long clients may take for what they have asked for. A node is there in seconds; who pulls an image may take
-/// minutes, and makes nothing that would be left.
+/// How long clients may take to finish. Creating a node takes seconds; an image pull may take minutes, but leaves
+/// nothing to clean up.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long processes may take to end that are killed.
+/// How long killed processes may take to exit.
 const KILLED_WITHIN: Duration = Duration::from_secs(30);
 
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// How those who create came to their end.
+/// How the creating processes terminated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ending {
-    /// By themselves: what they asked for is there.
+    /// The clients exited by themselves: their requests are complete.
     Done,
-    /// They were killed: what they asked for may still come.
+    /// The clients were killed: containers that they requested may still appear.
     BrokenOff,
 }
 
-/// Ends who creates a cluster, by the lock that they hold.
+/// Terminates the processes that are creating a cluster, found by the lock that they hold.
 ///
 /// # Errors
-/// The lock cannot be looked at, or somebody does not end.
+/// The lock cannot be checked, or a process does not exit.
 pub async fn end(lock: &Path) -> Result<Ending, Error> {
     end_within(lock, ENDS_WITHIN).await
 }
@@ -44,7 +44,7 @@ pub async fn end(lock: &Path) -> Result<Ending, Error> {
 async fn end_within(lock: &Path, patience: Duration) -> Result<Ending, Error> {
     let file = match File::open(lock) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Ending::Done),
-        file => file.with_context(|| format!("cannot look at {}", lock.display()))?,
+        file => file.with_context(|| format!("cannot open {}", lock.display()))?,
     };
     // kind leads a process group of its own; its clients are in that.
     holders(lock)?.into_iter().filter(|holder| getpgid(Some(*holder)) == Ok(*holder)).for_each(end_one);
@@ -63,7 +63,7 @@ async fn end_within(lock: &Path, patience: Duration) -> Result<Ending, Error> {
 }
 
 fn end_one(holder: Pid) {
-    // It may end by itself in this very moment.
+    // It may have just exited.
     let _ = kill(holder, Signal::SIGKILL);
 }
 
@@ -75,15 +75,15 @@ async fn is_free_within(file: &File, lock: &Path, patience: Duration) -> Result<
             Err(TryLockError::WouldBlock) if Instant::now() >= until => return Ok(false),
             Err(TryLockError::WouldBlock) => tokio::time::sleep(LOOK_EVERY).await,
             Err(TryLockError::Error(error)) => {
-                return Err(error).with_context(|| format!("cannot look at {}", lock.display()));
+                return Err(error).with_context(|| format!("cannot lock {}", lock.display()));
             }
         }
     }
 }
 
-/// The processes that have the file open, but this one. A number on record could mean a stranger by now.
+/// The other processes that have the file open. A recorded PID might have been reused by now.
 fn holders(file: &Path) -> Result<Vec<Pid>, Error> {
-    let doing = || format!("cannot look for who holds {}", file.display());
+    let doing = || format!("cannot find the processes that hold {}", file.display());
     let file = file.canonicalize().with_context(doing)?;
     let own = Pid::this();
     let processes = std::fs::read_dir("/proc").with_context(doing)?.flatten();
@@ -91,7 +91,7 @@ fn holders(file: &Path) -> Result<Vec<Pid>, Error> {
     Ok(processes.filter(|process| *process != own && has_open(*process, &file)).collect())
 }
 
-/// Whether a process has a file open. Of one that is over or somebody else's nothing is seen.
+/// Whether a process has a file open. False for exited processes and those of other users.
 fn has_open(process: Pid, file: &Path) -> bool {
     let open = std::fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
     open.into_iter().any(|open| std::fs::read_link(open.path()).is_ok_and(|target| target == file))
@@ -103,10 +103,10 @@ mod tests {
     use super::*;
     use std::path::PathBuf;
 
-    /// Long enough for what is waited for to come, whatever else this machine does.
+    /// A timeout long enough for a heavily loaded machine.
     const LONG: Duration = Duration::from_secs(600);
 
-    /// A program that creates, by a client of its own that it waits for. It is given up as soon as the client is there.
+    /// A fake kind that starts a client and waits for it. The call is cancelled as soon as the client has started.
     struct Creating {
         folder: tempfile::TempDir,
     }
@@ -144,13 +144,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nobody_creates_where_nobody_began() {
+    async fn a_missing_lock_means_nothing_to_terminate() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(end(&folder.path().join("lock")).await.unwrap(), Ending::Done);
     }
 
     #[tokio::test]
-    async fn clients_come_to_their_end_and_who_started_them_does_not() {
+    async fn the_leader_is_killed_and_its_clients_finish() {
         let creating = Creating::start("until [ -e go ]; do sleep 0.05; done; echo made > made").await;
         assert!(creating.runs("leader") && creating.runs("client"), "they end with the call");
         let lock = creating.lock();
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn clients_that_do_not_end_are_ended() {
+    async fn hanging_clients_are_killed() {
         let creating = Creating::start("exec sleep 600").await;
         assert_eq!(end_within(&creating.lock(), Duration::ZERO).await.unwrap(), Ending::BrokenOff);
         assert!(!creating.runs("leader") && !creating.runs("client"));

@@ -1,16 +1,16 @@
-//! How an ingress controller is reached from this machine: its node has ports here, which the engine has chosen.
+//! The host address of an ingress controller: its node publishes ports that the engine chose.
 
 use super::containers;
 use gauntlet_core::Error;
 use std::path::Path;
 
-/// Where an ingress controller would be reached, where a node has such ports.
+/// A note with the ingress URLs, if a node publishes such ports.
 pub async fn remark(docker: &Path, cluster: &str) -> Result<Option<String>, Error> {
-    Ok(told(&containers::ports(docker, cluster).await?))
+    Ok(describe(&containers::ports(docker, cluster).await?))
 }
 
-/// Of lines such as `NODE 127.0.0.1:32768->80/tcp, 127.0.0.1:32769->443/tcp`.
-fn told(ports: &str) -> Option<String> {
+/// Builds the note from lines such as `NODE 127.0.0.1:32768->80/tcp, 127.0.0.1:32769->443/tcp`.
+fn describe(ports: &str) -> Option<String> {
     ports.lines().find_map(|line| {
         let (node, ports) = line.trim().split_once(' ')?;
         let (http, https) = (published(ports, "80/tcp"), published(ports, "443/tcp"));
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_ports_are_told_that_lead_to_an_ingress_controller() {
+    fn published_ingress_ports_are_reported() {
         let control = "g-control-plane 127.0.0.1:41000->6443/tcp";
         let worker = "g-worker 127.0.0.1:32768->80/tcp, 127.0.0.1:32769->443/tcp";
         let at = "an ingress controller on g-worker (ingress-ready=true) is reached at";
@@ -46,11 +46,11 @@ mod tests {
                 Some(format!("{at} http://127.0.0.1:32768 and https://127.0.0.1:32769")),
             ),
             ("g-worker 0.0.0.0:8080->80/tcp, [::]:8080->80/tcp".to_owned(), Some(format!("{at} http://0.0.0.0:8080"))),
-            // Other ports lead elsewhere, and what is not published leads nowhere.
+            // Other ports and unpublished ports are ignored.
             (format!("{control}\ng-worker 80/tcp, 127.0.0.1:1->8080/tcp\n"), None),
             (String::new(), None),
         ] {
-            assert_eq!(told(&ports), expected, "{ports}");
+            assert_eq!(describe(&ports), expected, "{ports}");
         }
     }
 }

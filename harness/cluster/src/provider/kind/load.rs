@@ -1,4 +1,4 @@
-//! Images on the nodes: the agent's, built here and now; the system's, where the local engine has them; archives.
+//! Loads images onto the nodes: the agent's, built locally; the system's, if the local engine has them; and archives.
 
 use super::command::Call;
 use super::programs::{Programs, Version};
@@ -14,10 +14,10 @@ use std::time::Duration;
 /// How long building the agent's image may take; its base may have to be pulled.
 const BUILT_WITHIN: Duration = Duration::from_secs(600);
 
-/// How long an image may take to every node.
+/// How long loading an image onto all nodes may take.
 const LOADED_WITHIN: Duration = Duration::from_secs(600);
 
-/// How long the engine may take to say what it has.
+/// How long the engine may take to list or inspect images.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 const DOCKERFILE: &str = include_str!("../../../../../kind/Dockerfile");
@@ -25,7 +25,7 @@ const DOCKERFILE: &str = include_str!("../../../../../kind/Dockerfile");
 /// Where the agent's image comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Agent {
-    /// Built from this program on a base of a distribution, under a name that nobody else uses.
+    /// Built from this program on a distribution's base image, under a unique name.
     Built { name: String, base: String },
     /// An image that the local engine has or that nodes can pull.
     Given(String),
@@ -42,7 +42,7 @@ impl Agent {
 /// Builds the image of a program.
 ///
 /// # Errors
-/// What the engine said.
+/// The Docker command failed.
 pub async fn build(
     docker: &Path,
     context: &Path,
@@ -63,8 +63,8 @@ pub async fn build(
     let arguments = ["build", "--tag", tag, "--build-arg", &base_argument, "--build-arg", &run];
     let built = Call::new(docker, arguments, BUILT_WITHIN).with([context]).run().await;
     let removed = std::fs::remove_dir_all(context).with_context(doing);
-    let hint = format!("--agent-base names another base than {base}, --agent-image an image that is there already");
-    built.map_err(|trouble| trouble.doing("cannot build the agent's image").hint(hint))?;
+    let hint = format!("--agent-base selects a base other than {base}; --agent-image selects an existing image");
+    built.map_err(|error| error.doing("cannot build the agent's image").hint(hint))?;
     removed
 }
 
@@ -75,29 +75,29 @@ pub struct Nodes<'a> {
 }
 
 impl Nodes<'_> {
-    /// Loads an image that the local engine has, by way of an archive that is removed again. `kind load docker-image`
-    /// does not do: engines whose store is containerd's save the list of all platforms with the content of one, and
-    /// kind asks nodes to import all that is listed.
+    /// Loads an image from the local engine through a temporary archive. `kind load docker-image` does not work:
+    /// engines with the containerd image store save the index of all platforms with the content of only one, and kind
+    /// has the nodes import everything in the index.
     ///
     /// # Errors
-    /// What the engine or kind said.
+    /// The Docker or kind command failed.
     pub async fn load_image(&self, image: &str, local: &Local, archive: &Path) -> Result<(), Error> {
         let save = saving(local, self.programs.docker_version);
         let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([archive]);
         let loaded = match save.with([image]).run().await {
             Ok(_) => self.load_archive(archive).await,
-            Err(trouble) => Err(trouble),
+            Err(cause) => Err(cause),
         };
         let removed = match std::fs::remove_file(archive) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         };
-        loaded.map_err(|trouble| trouble.doing(format!("cannot load {image}")))?;
+        loaded.map_err(|cause| cause.doing(format!("cannot load {image}")))?;
         removed.with_context(|| format!("cannot remove {}", archive.display()))
     }
 
     /// # Errors
-    /// What kind said.
+    /// The kind command failed.
     pub async fn load_archive(&self, archive: &Path) -> Result<(), Error> {
         let arguments = ["load", "image-archive"];
         let call = Call::new(&self.programs.kind, arguments, LOADED_WITHIN).with([archive]);
@@ -105,10 +105,10 @@ impl Nodes<'_> {
     }
 }
 
-/// The first engine that saves one platform of an image alone.
+/// The first engine version that can save a single platform of an image.
 const SAVES_PLATFORMS: Version = (28, 0, 0);
 
-/// How to have an image saved with nothing listed that is not there.
+/// The arguments that save an image without listing platforms whose content is missing.
 fn saving(local: &Local, engine: Version) -> Vec<&str> {
     let mut arguments = vec!["image", "save"];
     if engine >= SAVES_PLATFORMS && !local.platform.is_empty() {
@@ -120,11 +120,11 @@ fn saving(local: &Local, engine: Version) -> Vec<&str> {
 /// An image that the local engine has.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Local {
-    /// Which of its platforms, as `linux/amd64`.
+    /// The image's platform, such as `linux/amd64`.
     platform: String,
 }
 
-/// What the local engine has of an image.
+/// Looks an image up in the local engine.
 pub async fn local(docker: &Path, image: &str) -> Option<Local> {
     let format = "{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}}";
     let answer = Call::new(docker, ["image", "inspect", "--format", format, image], ANSWERS_WITHIN).run().await;
@@ -134,7 +134,7 @@ pub async fn local(docker: &Path, image: &str) -> Option<Local> {
 /// Removes the images that were built for a run.
 ///
 /// # Errors
-/// What the engine said.
+/// The Docker command failed.
 pub async fn remove_built(docker: &Path, run: &str) -> Result<(), Error> {
     let filter = format!("label={RUN_LABEL}={run}");
     let list = ["image", "ls", "--quiet", "--no-trunc", "--filter", &filter];
@@ -154,7 +154,7 @@ pub fn named(objects: &[Value]) -> BTreeSet<String> {
 }
 
 /// # Errors
-/// An archive that is not there.
+/// An archive does not exist.
 pub fn check_archives(archives: &[PathBuf]) -> Result<(), Error> {
     let missing: Vec<String> =
         archives.iter().filter(|path| !path.is_file()).map(|path| path.display().to_string()).collect();

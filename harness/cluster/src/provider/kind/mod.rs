@@ -1,14 +1,14 @@
-//! Clusters of kind: real ones, whose nodes are containers of Docker on this machine. To the rest of the harness such a
-//! cluster is one that a kubeconfig leads to, but ours alone: created for a run, deleted with it.
+//! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of the harness treats
+//! one like a kubeconfig cluster, but it is dedicated: created for a run and deleted with it.
 //!
-//! - [`topology`]: the nodes and their images; [`load`]: the images on them; [`base`]: what the agent's is built on
+//! - [`topology`]: the nodes and their images; [`load`]: loading images; [`base`]: the agent's base image
 //! - [`ingress`]: how an ingress controller is reached from this machine
-//! - [`programs`]: what this machine must have; [`command`]: how it is told what to do
-//! - [`backend`]: capabilities over a cluster that runs; [`outage`]: nodes that are stopped, frozen, disconnected and brought back;
-//!   [`shaping`]: what they send
-//! - [`record`]: what is remembered of a cluster, so that it is deleted whatever happens; [`containers`]: what Docker has;
-//!   [`creator`]: who creates it
-//! - [`lost`]: clusters that Docker has and of which nothing is remembered
+//! - [`programs`]: the required programs; [`command`]: running them
+//! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
+//!   [`shaping`]: shaping their traffic
+//! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
+//!   [`creator`]: the processes that create it
+//! - [`orphans`]: clusters that exist in Docker but have no record
 
 mod backend;
 pub mod base;
@@ -17,7 +17,7 @@ mod containers;
 mod creator;
 mod ingress;
 pub mod load;
-pub mod lost;
+pub mod orphans;
 mod outage;
 mod programs;
 mod record;
@@ -56,12 +56,12 @@ use topology::Topology;
 /// How long kind may take to create a cluster; the node image may have to be pulled.
 const CREATED_WITHIN: Duration = Duration::from_secs(900);
 
-/// How long all nodes may take to be ready once kind is done, where nobody says otherwise.
+/// The default time for all nodes to become ready once kind is done.
 const READY_WITHIN: Duration = Duration::from_secs(300);
 
 const DELETED_WITHIN: Duration = Duration::from_secs(180);
 
-/// Clusters of kind.
+/// The kind provider.
 #[derive(Debug, Clone)]
 pub struct Kind {
     pub state_dir: PathBuf,
@@ -71,9 +71,9 @@ pub struct Kind {
     pub archives: Vec<PathBuf>,
     /// How long the nodes may take to be ready, and then the agents on them.
     pub ready_within: Duration,
-    /// Where programs are looked for.
+    /// The search path for programs.
     pub path: OsString,
-    /// Records and built images change together: one cluster's end must not remove what another's start relies on.
+    /// Guards records and built images: deleting one cluster must not remove an image that another needs to start.
     changing: Arc<Mutex<()>>,
 }
 
@@ -91,7 +91,7 @@ impl Kind {
     /// an archive has them.
     ///
     /// # Errors
-    /// The engine cannot be asked.
+    /// The engine cannot be queried.
     pub async fn to_be_pulled(&self, objects: &[Value]) -> Result<Vec<String>, Error> {
         let programs = self.programs(self.topology.oldest_kind).await?;
         let mut pulled = Vec::new();
@@ -122,7 +122,7 @@ impl Kind {
         }
         create(programs, &record, &name).await?;
         let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
-        // kind's own wait ends well when its time is over, and looks at the control plane only.
+        // kind's own wait succeeds even on timeout, and checks only the control plane.
         let what = format!("the nodes of {name}");
         let ready = |snapshot: &crate::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
         View::of(&access).until(&what, self.ready_within, &Logged, ready).await?;
@@ -137,7 +137,7 @@ impl Kind {
             }
         }
         let agents = NodeAgents::deploy_within(&access, &wanted.run, self.agent.name(), self.ready_within).await;
-        let agents = agents.map_err(|trouble| trouble.doing("cannot bring agents to the nodes"))?;
+        let agents = agents.map_err(|error| error.doing("cannot deploy the node agents"))?;
         self.running(programs, wanted.id.clone(), access, Some(agents)).await
     }
 
@@ -173,7 +173,7 @@ impl Kind {
         })
     }
 
-    /// Deletes a cluster and what was made for it; goes on whatever fails.
+    /// Deletes a cluster and everything created for it; continues after errors.
     async fn delete(&self, programs: &Programs, id: &str) -> Result<(), Error> {
         let record = Record::of(&self.state_dir, id);
         let name = cluster_name(id);
@@ -184,10 +184,10 @@ impl Kind {
         let arguments = ["delete", "cluster", "--name", &name, "--kubeconfig"];
         let deleted = Call::new(&programs.kind, arguments, DELETED_WITHIN).with([&kubeconfig]);
         let deleted = deleted.run().await;
-        // What kind could not or did not delete goes by its label; only what is left then is trouble.
-        if let Err(trouble) = containers::remove(&programs.docker, &name, still_for).await {
+        // Containers that kind did not delete are removed by label; only those that remain are an error.
+        if let Err(error) = containers::remove(&programs.docker, &name, still_for).await {
             errors.extend(deleted.err());
-            errors.push(trouble);
+            errors.push(error);
         }
         let _changing = self.changing.lock().await;
         let run = run_of(id);
@@ -198,10 +198,10 @@ impl Kind {
         if errors.is_empty() {
             return record.remove();
         }
-        let messages: Vec<&str> = errors.iter().map(|trouble| trouble.message.as_str()).collect();
-        let trouble = Error::harness(format!("cannot delete the cluster {name}: {}", messages.join("; ")));
-        let trouble = errors.iter().flat_map(|trouble| &trouble.hints).fold(trouble, Error::hint);
-        Err(trouble.hint("try again with `gauntlet clean --cluster kind`"))
+        let messages: Vec<&str> = errors.iter().map(|error| error.message.as_str()).collect();
+        let error = Error::harness(format!("cannot delete the cluster {name}: {}", messages.join("; ")));
+        let error = errors.iter().flat_map(|error| &error.hints).fold(error, Error::hint);
+        Err(error.hint("try again with `gauntlet clean --cluster kind`"))
     }
 }
 
@@ -216,7 +216,7 @@ async fn create(programs: &Programs, record: &Record, name: &str) -> Result<(), 
     let arguments = ["create", "cluster", "--name", name, "--config"];
     let call = Call::new(&programs.kind, arguments, CREATED_WITHIN).with([record.config()]);
     let call = call.with(["--kubeconfig"]).with([record.kubeconfig()]).holding(record.lock()?);
-    call.run().await.map(drop).map_err(|trouble| trouble.doing("cannot create the cluster"))
+    call.run().await.map(drop).map_err(|error| error.doing("cannot create the cluster"))
 }
 
 #[async_trait]
@@ -252,12 +252,12 @@ impl Provider for Kind {
         };
         match brought_up {
             Ok(running) => Ok(Box::new(running)),
-            Err(mut trouble) => {
+            Err(mut error) => {
                 if let Err(left) = self.delete(&programs, &wanted.id).await {
-                    trouble.message = format!("{}; and then: {}", trouble.message, left.message);
-                    trouble.hints.extend(left.hints);
+                    error.message = format!("{}; and then: {}", error.message, left.message);
+                    error.hints.extend(left.hints);
                 }
-                Err(trouble)
+                Err(error)
             }
         }
     }
@@ -279,7 +279,7 @@ impl Provider for Kind {
         }
         containers::can_answer(&name, &found)?;
         if !record.kubeconfig().is_file() {
-            lost::export_kubeconfig(&programs, &record, &name).await?;
+            orphans::export_kubeconfig(&programs, &record, &name).await?;
         }
         let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
         let agents = NodeAgents::find(&access, run_of(id)).await?;

@@ -1,5 +1,5 @@
-//! The programs that clusters in Docker need: found and asked for their versions before anything is started, all gaps
-//! at once.
+//! The programs that kind clusters require. They are located and their versions checked before anything starts, and all
+//! problems are reported together.
 
 use super::command::Call;
 use crate::render::{OLDEST_KUBECTL, dotted, version_in};
@@ -9,7 +9,7 @@ use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How long a program may take to tell its version. An engine that hangs is a gap, too.
+/// How long a program may take to print its version. A hanging engine also counts as a problem.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 /// The oldest engine whose cgroup namespaces today's node images can use.
@@ -17,18 +17,18 @@ const OLDEST_DOCKER: Version = (20, 10, 0);
 
 pub type Version = (u32, u32, u32);
 
-/// Where the programs are.
+/// The paths of the required programs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Programs {
     pub docker: PathBuf,
     pub kind: PathBuf,
-    /// Of the engine.
+    /// The Docker engine's version.
     pub docker_version: Version,
-    /// What they say of their versions.
+    /// The versions that the programs report, by name.
     pub versions: BTreeMap<String, String>,
 }
 
-/// A program that must be there.
+/// A required program.
 struct Needed {
     name: &'static str,
     arguments: &'static [&'static str],
@@ -84,7 +84,7 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
         }
         (docker, kind, kubectl) => {
             let gaps: Vec<Gap> = [docker.err(), kind.err(), kubectl.err()].into_iter().flatten().collect();
-            Err(trouble(&gaps))
+            Err(gaps_error(&gaps))
         }
     }
 }
@@ -96,31 +96,30 @@ struct Gap {
     remedy: &'static str,
 }
 
-fn trouble(gaps: &[Gap]) -> Error {
+fn gaps_error(gaps: &[Gap]) -> Error {
     let problems: Vec<&str> = gaps.iter().map(|gap| gap.problem.as_str()).collect();
-    let trouble = Error::input(format!("clusters of kind cannot be made here:\n  {}", problems.join("\n  ")));
-    gaps.iter().fold(trouble, |trouble, gap| trouble.hint(gap.remedy))
+    let error = Error::input(format!("cannot create kind clusters on this machine:\n  {}", problems.join("\n  ")));
+    gaps.iter().fold(error, |error, gap| error.hint(gap.remedy))
 }
 
-/// Only where the path says: other places are for packages of the distribution.
+/// Searches only `path`: other locations are for distribution packages.
 pub(super) fn on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
     std::env::split_paths(path).map(|folder| folder.join(name)).find(|program| program.is_file())
 }
 
-/// Where it is, and which version.
+/// Locates a program and checks its version.
 async fn look(path: &OsStr, needed: &Needed) -> Result<(PathBuf, Version), Gap> {
     let gap = |problem: String| Gap { problem, remedy: needed.remedy };
     let program = on_path(path, needed.name).ok_or_else(|| gap(format!("{} is not installed", needed.name)))?;
     let answer = Call::new(&program, needed.arguments, ANSWERS_WITHIN).run().await;
-    let text = answer.map_err(|trouble| gap(trouble.message))?;
+    let text = answer.map_err(|error| gap(error.message))?;
     let version = judge(needed, &text).map_err(gap)?;
     Ok((program, version))
 }
 
 fn judge(needed: &Needed, text: &str) -> Result<Version, String> {
     let name = needed.name;
-    let found =
-        version_in(text).ok_or_else(|| format!("{name} does not tell its version, it says: {}", text.trim()))?;
+    let found = version_in(text).ok_or_else(|| format!("{name} printed no version, only: {}", text.trim()))?;
     if found < needed.oldest {
         let (found, oldest) = (dotted(found), dotted(needed.oldest));
         return Err(format!("{name} {found} is too old: {oldest} or later is needed ({})", needed.because));
@@ -143,7 +142,7 @@ mod tests {
                 "19.03.15\n",
                 Some("docker 19.3.15 is too old: 20.10.0 or later is needed (node images need it)"),
             ),
-            (&docker, "<no value>\n", Some("docker does not tell its version, it says: <no value>")),
+            (&docker, "<no value>\n", Some("docker printed no version, only: <no value>")),
             (&kind, "kind v0.33.0 go1.26.1 linux/amd64\n", None),
             (&kind, "kind v0.34.0-alpha+1 go1.26.1 linux/amd64\n", None),
             (
@@ -161,12 +160,12 @@ mod tests {
     }
 
     #[test]
-    fn all_gaps_are_told_at_once_each_with_its_remedy() {
+    fn all_problems_are_reported_together_with_remedies() {
         let gaps = ["docker is not installed", "kind is not installed"]
             .map(|problem| Gap { problem: problem.to_owned(), remedy: "get it" });
-        let trouble = trouble(&gaps);
-        assert!(trouble.message.ends_with("docker is not installed\n  kind is not installed"), "{trouble}");
-        assert_eq!(trouble.hints.len(), 2);
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
+        let gaps_error = gaps_error(&gaps);
+        assert!(gaps_error.message.ends_with("docker is not installed\n  kind is not installed"), "{gaps_error}");
+        assert_eq!(gaps_error.hints.len(), 2);
+        assert_eq!(gaps_error.exit_code(), gauntlet_core::ExitCode::BadInput);
     }
 }

@@ -1,5 +1,5 @@
-//! What this machine remembers of a cluster, from before it is created until nothing of it is left: by this it is found
-//! again after a run that was killed.
+//! A cluster's state on disk, from before its creation until it is fully deleted. It lets the cluster be found after a
+//! run was killed.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -18,7 +18,7 @@ impl Record {
         Self { folder: folder(state_dir).join(id) }
     }
 
-    /// Ids of all clusters that are remembered.
+    /// Ids of all recorded clusters.
     ///
     /// # Errors
     /// The folder cannot be read.
@@ -38,17 +38,17 @@ impl Record {
         self.folder.is_dir()
     }
 
-    /// Remembers a cluster that is there and of which nothing else is known any more.
+    /// Creates an empty record for an existing cluster.
     ///
     /// # Errors
-    /// It cannot be written.
+    /// The record cannot be written.
     pub fn adopt(&self) -> Result<(), Error> {
         let doing = || format!("cannot write the record of the cluster {}", self.folder.display());
         std::fs::create_dir_all(&self.folder).with_context(doing)
     }
 
     /// # Errors
-    /// It cannot be written.
+    /// The record cannot be written.
     pub fn create(&self, config: &Value) -> Result<(), Error> {
         self.adopt()?;
         let doing = || format!("cannot write the record of the cluster {}", self.folder.display());
@@ -69,15 +69,15 @@ impl Record {
         self.folder.join("image")
     }
 
-    /// Where images lie on their way to the nodes.
+    /// The temporary archive for loading images onto the nodes.
     pub fn archive(&self) -> PathBuf {
         self.folder.join("image.tar")
     }
 
-    /// A lock for who creates the cluster to hold: it tells whether anybody of them still lives.
+    /// The lock that the creating processes hold; it shows whether any of them is still alive.
     ///
     /// # Errors
-    /// The lock is held already, or cannot be made.
+    /// The lock is already held, or cannot be created.
     pub fn lock(&self) -> Result<File, Error> {
         let doing = || format!("cannot lock {}", self.lock_file().display());
         let file = OpenOptions::new().create(true).truncate(true).write(true).read(true).open(self.lock_file());
@@ -90,7 +90,7 @@ impl Record {
         self.folder.join("lock")
     }
 
-    /// Forgets the cluster.
+    /// Deletes the record.
     ///
     /// # Errors
     /// The record cannot be removed.
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clusters_are_remembered_until_they_are_forgotten() {
+    fn records_are_listed_until_removed() {
         let state = tempfile::tempdir().unwrap();
         assert_eq!(Record::ids(state.path()).unwrap(), Vec::<String>::new());
         let record = Record::of(state.path(), "r-1-1");

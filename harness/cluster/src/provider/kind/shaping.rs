@@ -1,60 +1,60 @@
-//! What a node sends, delayed, lost or limited: by the queue of its own network device, which `tc` in the node changes.
+//! Delays, drops or rate-limits a node's egress traffic with a netem qdisc, set by `tc` in the node.
 //!
-//! Which device that is changes when a node is disconnected and connected again. So our queue has a number of its own, and
-//! is found by it on whatever device it is.
+//! The network device changes when a node is disconnected and reconnected. So Gauntlet's qdisc has a fixed handle, by
+//! which it is found on any device.
 
-use super::outage::{Power, docker_does, power};
+use super::outage::{Power, power, run_docker};
 use crate::traffic::{Counters, Effect};
 use gauntlet_core::Error;
 use std::path::Path;
 
-/// The number of our queue among those of a node, which others have their own of.
-const OURS: &str = "6a6e:";
+/// The handle that identifies Gauntlet's qdisc among those of a node.
+const HANDLE: &str = "6a6e:";
 
-/// What is held back of what exceeds a rate, in packets; the rest is lost.
+/// How many packets over the rate are queued; the rest are dropped.
 const HELD_BACK: &str = "20";
 
-/// Puts an effect on the device by which a node reaches the others, in the place of what is there.
+/// Applies an effect to the device of the node's default route, replacing any current effect.
 pub async fn shape(docker: &Path, node: &str, effect: Effect) -> Result<(), Error> {
-    // A queue that is changed keeps what it counted and what nothing is said of.
+    // A changed qdisc would keep its counters and any parameters that are not set again.
     unshape(docker, node).await?;
     let routes = in_node(docker, node, &["ip", "-oneline", "route", "show", "default"]).await?;
-    let device = leaving_by(&routes).ok_or_else(|| {
+    let device = egress_device(&routes).ok_or_else(|| {
         let found = routes.trim();
-        Error::harness(format!("what {node} sends cannot be shaped: it has no default route, but `{found}`"))
+        Error::harness(format!("cannot shape the traffic of {node}: it has no default route, only `{found}`"))
             .hint("see whether it is connected to kind's network: `docker inspect` lists its networks")
     })?;
     let effect = netem(effect);
-    let queue = ["tc", "qdisc", "replace", "dev", device, "root", "handle", OURS, "netem"];
+    let queue = ["tc", "qdisc", "replace", "dev", device, "root", "handle", HANDLE, "netem"];
     let arguments: Vec<&str> = queue.into_iter().chain(effect.iter().map(String::as_str)).collect();
     let shaped = in_node(docker, node, &arguments).await.map(drop);
-    shaped.map_err(|trouble| trouble.hint("this machine's kernel must have netem: `modprobe sch_netem`"))
+    shaped.map_err(|error| error.hint("this machine's kernel must have netem: `modprobe sch_netem`"))
 }
 
-/// Takes it away, from whatever device has it. A node that was started meanwhile has forgotten it.
+/// Removes the effect from whichever device has it. A node that has restarted no longer has it.
 ///
 /// # Errors
-/// The node is paused, so that nothing can be changed on it; or what it said.
+/// The node is paused, or a command in it failed.
 pub async fn unshape(docker: &Path, node: &str) -> Result<(), Error> {
     match power(docker, node).await? {
         Power::Off => return Ok(()),
         Power::Paused => {
-            return Err(Error::harness(format!("{node} is paused, so its queues can be neither seen nor changed"))
-                .hint(format!("let it go on with `docker unpause {node}`, and try again")));
+            return Err(Error::harness(format!("{node} is paused, so its qdiscs cannot be read or changed"))
+                .hint(format!("resume it with `docker unpause {node}`, and try again")));
         }
         Power::Running => {}
     }
-    for device in ours(&queues(docker, node).await?).iter().filter_map(|queue| queue.device) {
+    for device in netem_queues(&queues(docker, node).await?).iter().filter_map(|queue| queue.device) {
         in_node(docker, node, &["tc", "qdisc", "del", "dev", device, "root"]).await?;
     }
     Ok(())
 }
 
-/// What became of packets so far, where our queue is there.
+/// The packet counters so far, if Gauntlet's qdisc exists.
 pub async fn counters(docker: &Path, node: &str) -> Result<Option<Counters>, Error> {
-    let said = queues(docker, node).await?;
-    let unread = || Error::harness(format!("what a queue of {node} has counted cannot be read: {}", said.trim()));
-    ours(&said).first().map(|queue| read(queue).ok_or_else(unread)).transpose()
+    let output = queues(docker, node).await?;
+    let unread = || Error::harness(format!("cannot parse the qdisc counters of {node}: {}", output.trim()));
+    netem_queues(&output).first().map(|queue| read(queue).ok_or_else(unread)).transpose()
 }
 
 async fn queues(docker: &Path, node: &str) -> Result<String, Error> {
@@ -62,7 +62,7 @@ async fn queues(docker: &Path, node: &str) -> Result<String, Error> {
 }
 
 async fn in_node(docker: &Path, node: &str, command: &[&str]) -> Result<String, Error> {
-    docker_does(docker, &[&["exec", node][..], command].concat()).await
+    run_docker(docker, &[&["exec", node][..], command].concat()).await
 }
 
 /// The word that follows another.
@@ -71,20 +71,20 @@ fn after<'a>(words: &[&'a str], word: &str) -> Option<&'a str> {
 }
 
 /// The device of the first default route, which is the one that is taken.
-fn leaving_by(routes: &str) -> Option<&str> {
+fn egress_device(routes: &str) -> Option<&str> {
     let route = routes.lines().find(|route| route.starts_with("default "))?;
     after(&route.split_whitespace().collect::<Vec<_>>(), "dev")
 }
 
-/// A queue as `tc` tells of it.
+/// A qdisc as `tc` prints it.
 struct Queue<'a> {
     device: Option<&'a str>,
     words: Vec<&'a str>,
 }
 
-/// Our queues among all of a node.
-fn ours(queues: &str) -> Vec<Queue<'_>> {
-    // Each begins a line, and what it has counted follows on others.
+/// Gauntlet's qdiscs among all those of a node.
+fn netem_queues(queues: &str) -> Vec<Queue<'_>> {
+    // Each qdisc starts a line, and its counters follow on further lines.
     let mut found: Vec<Vec<&str>> = Vec::new();
     for line in queues.lines() {
         match found.last_mut() {
@@ -92,11 +92,11 @@ fn ours(queues: &str) -> Vec<Queue<'_>> {
             _ => found.push(line.split_whitespace().collect()),
         }
     }
-    let ours = found.into_iter().filter(|words| words.starts_with(&["qdisc", "netem", OURS]));
-    ours.map(|words| Queue { device: after(&words, "dev"), words }).collect()
+    let matching = found.into_iter().filter(|words| words.starts_with(&["qdisc", "netem", HANDLE]));
+    matching.map(|words| Queue { device: after(&words, "dev"), words }).collect()
 }
 
-/// The effect as `tc` is told it.
+/// The effect as netem arguments.
 fn netem(effect: Effect) -> Vec<String> {
     let words = |text: String| text.split(' ').map(str::to_owned).collect();
     match effect {
@@ -110,7 +110,7 @@ fn netem(effect: Effect) -> Vec<String> {
     }
 }
 
-/// `tc` says `Sent 980 bytes 10 pkt (dropped 2, overlimits 0 requeues 0)` of what has passed.
+/// Parses `Sent 980 bytes 10 pkt (dropped 2, overlimits 0 requeues 0)`; `Sent` counts the packets that passed.
 fn read(queue: &Queue<'_>) -> Option<Counters> {
     let words = &queue.words;
     let passed = words.windows(2).find(|pair| pair[1] == "pkt")?[0].parse::<u64>().ok()?;
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_effect_is_told_as_tc_takes_it() {
+    fn effects_become_netem_arguments() {
         for (effect, expected) in [
             (Effect::Cut, "loss 100%"),
             (Effect::Loss { percent: 5 }, "loss 5%"),
@@ -144,33 +144,34 @@ mod tests {
         for (queue, expected) in [
             ("qdisc netem 6a6e: dev eth0 root refcnt 3 limit 1000 delay 200ms  50ms\n", counters(12, 2, 10)),
             ("qdisc netem 6a6e: dev eth1 root refcnt 3 limit 1000 loss 5%\n", counters(12, 2, 0)),
-            // Of others nothing is told.
+            // Other qdiscs are ignored.
             ("qdisc netem 8001: dev eth0 root refcnt 3 limit 1000 loss 5%\n", None),
             ("qdisc noqueue 0: dev eth0 root refcnt 2\n", None),
         ] {
             let before = format!("qdisc noqueue 0: dev veth1 root refcnt 2\n{}", SENT.replace("10 pkt", "7 pkt"));
-            let said = format!("{before}{queue}{SENT}");
-            assert_eq!(ours(&said).first().and_then(read), expected, "{queue}");
+            let output = format!("{before}{queue}{SENT}");
+            assert_eq!(netem_queues(&output).first().and_then(read), expected, "{queue}");
         }
-        assert!(ours("").is_empty());
+        assert!(netem_queues("").is_empty());
     }
 
     #[test]
-    fn our_queue_is_found_on_whatever_device_it_is() {
+    fn the_qdisc_is_found_on_any_device() {
         let other =
             "qdisc netem 8001: dev veth3 root refcnt 2 limit 1000 loss 5%\nqdisc noqueue 0: dev eth1 root refcnt 2\n";
-        let devices = |said: &str| -> Vec<String> {
-            ours(said).iter().filter_map(|queue| queue.device.map(str::to_owned)).collect()
+        let devices = |output: &str| -> Vec<String> {
+            netem_queues(output).iter().filter_map(|queue| queue.device.map(str::to_owned)).collect()
         };
         assert!(devices(other).is_empty());
         for device in ["eth0", "eth1"] {
-            let said = format!("{other}{SENT}qdisc netem 6a6e: dev {device} root refcnt 3 limit 1000 loss 5%\n{SENT}");
-            assert_eq!(devices(&said), [device]);
+            let output =
+                format!("{other}{SENT}qdisc netem 6a6e: dev {device} root refcnt 3 limit 1000 loss 5%\n{SENT}");
+            assert_eq!(devices(&output), [device]);
         }
     }
 
     #[test]
-    fn a_node_is_left_by_the_device_of_its_default_route() {
+    fn the_egress_device_is_that_of_the_default_route() {
         for (routes, expected) in [
             ("default via 172.18.0.1 dev eth0 \n", Some("eth0")),
             // As it is after the node was disconnected and connected again.
@@ -179,7 +180,7 @@ mod tests {
             ("10.244.1.0/24 via 172.18.0.4 dev eth0 \n", None),
             ("", None),
         ] {
-            assert_eq!(leaving_by(routes), expected, "{routes:?}");
+            assert_eq!(egress_device(routes), expected, "{routes:?}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The configuration of a cluster: which nodes of which image. Bundled, or a file of the user's.
+//! A cluster's kind configuration: its nodes and their images. Either bundled or from the user's file.
 
 use super::programs::Version;
 use crate::render::version_in;
@@ -15,7 +15,7 @@ const BUNDLED: [(&str, &str); 2] = [
 
 const IMAGES: &str = include_str!("../../../../../kind/images.yaml");
 
-/// For what every kind can do: deleting.
+/// No minimum version: every kind release can delete clusters.
 pub const ANY_KIND: Version = (0, 0, 0);
 
 /// `kind/images.yaml`.
@@ -34,23 +34,23 @@ struct Pinned {
     kind: String,
 }
 
-/// Which image nodes are to be of.
+/// The choice of node image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeImage<'a> {
-    /// The one that is pinned for the default version, where a file names none.
+    /// The image pinned for the default version, unless the file names one.
     Default,
-    /// The one that is pinned for a minor version such as `1.35`, whatever a file names.
+    /// The image pinned for a minor version such as `1.35`; overrides the file.
     Of(&'a str),
-    /// One of the user's own, whatever a file names. Whether the installed kind can use it only that can tell.
+    /// The user's own image; overrides the file. Its compatibility with the installed kind is not checked.
     Own(&'a str),
 }
 
-/// What clusters are to be like.
+/// The configuration from which clusters are created.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Topology {
     /// kind's own configuration.
     config: Value,
-    /// The number of workers follows the run.
+    /// Whether the run decides the number of worker nodes.
     scales: bool,
     /// The oldest kind that will do.
     pub oldest_kind: Version,
@@ -60,7 +60,7 @@ impl Topology {
     /// `config` is the name of a bundled configuration or a file.
     ///
     /// # Errors
-    /// There is no such configuration or version, or the file is none of kind's.
+    /// There is no such configuration or version, or the file is not a kind configuration.
     pub fn choose(config: Option<&str>, image: NodeImage<'_>) -> Result<Self, Error> {
         let name = config.unwrap_or(BUNDLED[0].0);
         let bundled = BUNDLED.iter().find(|(bundled, _)| *bundled == name).map(|(_, text)| (*text).to_owned());
@@ -86,9 +86,9 @@ impl Topology {
 
 fn read(file: &str) -> Result<String, Error> {
     std::fs::read_to_string(file).map_err(|error| {
-        let trouble = Error::input(format!("cannot read the configuration of the cluster {file}: {error}"));
+        let invalid = Error::input(format!("cannot read the configuration of the cluster {file}: {error}"));
         let known: Vec<&str> = BUNDLED.iter().map(|(name, _)| *name).collect();
-        trouble.hint(format!("name a file, or one of {}", known.join(", ")))
+        invalid.hint(format!("name a file, or one of {}", known.join(", ")))
     })
 }
 
@@ -97,8 +97,8 @@ fn parse(name: &str, text: &str) -> Result<Value, Error> {
     let is_kinds = config["kind"] == "Cluster"
         && config["apiVersion"].as_str().is_some_and(|version| version.starts_with("kind.x-k8s.io/"));
     if !is_kinds {
-        return Err(Error::input(format!("{name} is no configuration of kind"))
-            .hint("it has `kind: Cluster` and `apiVersion: kind.x-k8s.io/v1alpha4`"));
+        return Err(Error::input(format!("{name} is not a kind configuration"))
+            .hint("it must have `kind: Cluster` and `apiVersion: kind.x-k8s.io/v1alpha4`"));
     }
     if config["nodes"].as_array().is_none_or(Vec::is_empty) {
         return Err(Error::input(format!("{name} names no nodes")).hint("list them under `nodes`, with their roles"));
@@ -127,7 +127,7 @@ fn scale(nodes: &mut Vec<Value>, wanted: usize) {
     }
 }
 
-/// Gives nodes their image. The oldest kind that may use what is pinned; any will do where that is used by none.
+/// Sets the nodes' images. Returns the oldest kind that supports the pinned image, or any version if no node uses it.
 fn set_images(nodes: &mut [Value], image: NodeImage<'_>) -> Result<Version, Error> {
     let (version, keeps_named) = match image {
         NodeImage::Own(own) => {
@@ -153,9 +153,9 @@ fn pinned(version: Option<&str>) -> Result<Pinned, Error> {
     let wanted = version.unwrap_or(&images.default).trim_start_matches('v');
     images.versions.get(wanted).cloned().ok_or_else(|| {
         let known: Vec<&str> = images.versions.keys().map(String::as_str).collect();
-        let trouble = Error::input(format!("no node image of Kubernetes {wanted} is known"));
-        let trouble = suggest::sentence(wanted, known.iter().copied()).into_iter().fold(trouble, Error::hint);
-        trouble.hint(format!("known are {}; --node-image takes an image of your own", known.join(", ")))
+        let invalid = Error::input(format!("no node image of Kubernetes {wanted} is known"));
+        let invalid = suggest::sentence(wanted, known.iter().copied()).into_iter().fold(invalid, Error::hint);
+        invalid.hint(format!("known versions are {}; --node-image takes an image of your own", known.join(", ")))
     })
 }
 
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn every_version_is_pinned_by_a_digest_and_runs_what_it_says() {
+    fn every_version_is_pinned_by_digest_with_a_matching_tag() {
         let images: Images = yaml::parse("images.yaml", IMAGES).unwrap();
         assert!(images.versions.contains_key(&images.default));
         for (version, Pinned { image, kind }) in images.versions {
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn images_are_those_asked_for_then_those_of_the_file_and_a_pinned_one_asks_for_its_kind_where_it_is_used() {
+    fn requested_images_override_the_file_and_pinned_images_set_the_oldest_kind() {
         let mine = "example.com/mine:1";
         let own = "example.com/node:1";
         let (some, all) = (
@@ -253,14 +253,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_is_bad_input_that_says_what_is() {
+    fn unknown_names_are_invalid_input_and_list_the_choices() {
         for (config, image, hint) in [
-            (None, NodeImage::Of("1.12"), "known are 1.30,"),
+            (None, NodeImage::Of("1.12"), "known versions are 1.30,"),
             (Some("three-control-plane"), NodeImage::Default, "name a file, or one of cluster, three-control-planes"),
         ] {
-            let trouble = Topology::choose(config, image).unwrap_err();
-            assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
-            assert!(trouble.hints.iter().any(|found| found.contains(hint)), "{:?}", trouble.hints);
+            let invalid = Topology::choose(config, image).unwrap_err();
+            assert_eq!(invalid.exit_code(), gauntlet_core::ExitCode::BadInput);
+            assert!(invalid.hints.iter().any(|found| found.contains(hint)), "{:?}", invalid.hints);
         }
     }
 }

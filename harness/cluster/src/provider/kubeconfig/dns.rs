@@ -1,5 +1,5 @@
-//! Whether the DNS of a cluster runs, asked before anything is created. Without it pods find no database, and the deployment would be
-//! blamed for that.
+//! Checks that the cluster's DNS is running before anything is created. Without it pods cannot find their database, and
+//! the deployment would be blamed.
 
 use crate::access::Access;
 use crate::poll::poll_until;
@@ -11,16 +11,16 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use std::time::Duration;
 
-/// The cluster may have just been made.
+/// How long to wait for DNS: the cluster may have just been created.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
-/// By this label CoreDNS and kube-dns are known.
+/// The label selector for CoreDNS and kube-dns.
 const SELECTOR: &str = "k8s-app=kube-dns";
 
-/// A DNS that is elsewhere, or that the user may not look at, is taken to run.
+/// DNS that runs elsewhere, or whose pods the user may not list, is assumed to be running.
 ///
 /// # Errors
-/// It has pods and none of them is ready, or the API does not tell.
+/// DNS pods exist but none is ready, or they cannot be listed.
 pub async fn check(access: &Access) -> Result<(), Error> {
     let api: Api<Pod> = Api::namespaced(access.client.clone(), "kube-system");
     let look = async || match api.list(&ListParams::default().labels(SELECTOR)).await {

@@ -1,5 +1,5 @@
-//! A cluster that exists already, reached by a context of a kubeconfig. It has other users: the context is named, never
-//! guessed; what does not carry the label of a run is never changed; nodes are disturbed only with leave.
+//! The provider for an existing, shared cluster, reached through a kubeconfig context. The context must be named
+//! explicitly; objects without a run label are never changed; nodes are disturbed only with permission.
 //!
 //! - [`permissions`]: what a run must be allowed to do
 //! - [`nodes`]: which nodes may be disturbed
@@ -30,7 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How long the namespaces of a run may take to go: their pods end in their own time.
+/// How long deleting a run's namespaces may take, including their pods' grace periods.
 const GONE_WITHIN: Duration = Duration::from_secs(180);
 
 /// One cluster that exists already.
@@ -38,13 +38,13 @@ const GONE_WITHIN: Duration = Duration::from_secs(180);
 pub struct Kubeconfig {
     pub file: PathBuf,
     pub context: String,
-    /// Nodes may be cordoned and drained, whoever else has pods on them, and get an agent that has power over pods.
+    /// Nodes may be cordoned and drained, even with other users' pods on them, and may run the privileged node agent.
     pub node_faults: bool,
     pub agent_image: String,
 }
 
-/// Powers over nodes, and over pods from there.
-const BY_LEAVE: [Capability; 3] = [Capability::DrainNodes, Capability::HoldContainer, Capability::ShapeNetwork];
+/// The capabilities that require `--allow-node-faults`.
+const NODE_FAULTS: [Capability; 3] = [Capability::DrainNodes, Capability::HoldContainer, Capability::ShapeNetwork];
 
 /// Where `kubectl` would look: the first file of `KUBECONFIG`, or `~/.kube/config`.
 pub fn default_file() -> PathBuf {
@@ -59,12 +59,13 @@ impl Kubeconfig {
         Access::from_context(&self.file, &self.context).await
     }
 
-    /// Of the capabilities that a run needs those that are asked for: some only with leave.
+    /// The needed capabilities, without node faults unless those are allowed.
     pub fn capabilities(&self, needs: &BTreeSet<Capability>) -> BTreeSet<Capability> {
-        needs.iter().copied().filter(|power| self.node_faults || !BY_LEAVE.contains(power)).collect()
+        needs.iter().copied().filter(|power| self.node_faults || !NODE_FAULTS.contains(power)).collect()
     }
 
-    /// Not by `kubectl`, which would miss what stands in no namespace of ours, and whose context may be another by then.
+    /// The cleanup command. Not `kubectl`, which would miss objects outside the run's namespaces, and whose current
+    /// context may have changed by then.
     fn ended_by(&self) -> String {
         let file = match &self.file {
             file if *file == default_file() => String::new(),
@@ -95,7 +96,7 @@ impl Kubeconfig {
             agent_image: self.agent_image.clone(),
             may_drain: self.node_faults,
             agents,
-            backend: Box::new(Ruled { denials, ended_by: self.ended_by() }),
+            backend: Box::new(SharedBackend { denials, ended_by: self.ended_by() }),
             found,
         })
     }
@@ -115,7 +116,7 @@ impl Provider for Kubeconfig {
         images::replaced(objects, images, &self.agent_image)
     }
 
-    /// The namespaces of a system are there once.
+    /// Only one copy of a system's namespaces can exist.
     fn parallelism(&self, _system: &Contract, requested: Option<usize>) -> Result<usize, Error> {
         match requested {
             None | Some(1) => Ok(1),
@@ -146,7 +147,7 @@ impl Provider for Kubeconfig {
         asked.unwrap_or_else(|| Err(Error::harness("interrupted")))?;
         let mut running = self.running(wanted.id, access, None, denials).await?;
         if running.nodes.workers.is_empty() {
-            return Err(Error::input(format!("no node of context {} takes pods", self.context)));
+            return Err(Error::input(format!("no node of context {} is schedulable", self.context)));
         }
         if node_agent::GIVE.iter().any(|power| capabilities.contains(power)) {
             let deployed = tokio::select! {
@@ -156,7 +157,7 @@ impl Provider for Kubeconfig {
             };
             match deployed {
                 Ok(agents) => running.agents = Some(agents),
-                Err(trouble) => return Err(given_up(&running, trouble).await),
+                Err(error) => return Err(roll_back_agents(&running, error).await),
             }
         }
         Ok(Box::new(running))
@@ -177,12 +178,12 @@ impl Provider for Kubeconfig {
     }
 }
 
-/// Agents that came to some nodes only are of no use, and have power over them.
-async fn given_up(running: &RemoteCluster, trouble: Error) -> Error {
-    let trouble = trouble.doing("cannot bring agents to the nodes");
+/// Removes partly deployed node agents, which are useless but privileged.
+async fn roll_back_agents(running: &RemoteCluster, error: Error) -> Error {
+    let error = error.doing("cannot deploy the node agents");
     match remove_run(&running.access, &running.id).await {
-        Ok(()) => trouble,
-        Err(left) => trouble.hint(format!("some of them are left: {}", left.message)),
+        Ok(()) => error,
+        Err(left) => error.hint(format!("some of them are left: {}", left.message)),
     }
 }
 
@@ -192,15 +193,15 @@ async fn remove_run(access: &Access, id: &str) -> Result<(), Error> {
     errors.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// What others rule over, as far as they let us.
-struct Ruled {
+/// The backend of a cluster that others administer; RBAC limits its capabilities.
+struct SharedBackend {
     denials: Denials,
-    /// The command that removes what is ours.
+    /// The command that removes Gauntlet's objects.
     ended_by: String,
 }
 
 #[async_trait]
-impl ClusterBackend for Ruled {
+impl ClusterBackend for SharedBackend {
     fn denies(&self, power: Capability) -> Option<String> {
         self.denials.get(&power).cloned()
     }
@@ -219,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_kept_is_ended_where_it_is() {
+    fn the_cleanup_command_names_the_context_and_kubeconfig() {
         let cluster = |file: PathBuf| Kubeconfig {
             file,
             context: "c".to_owned(),
@@ -232,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn powers_over_nodes_are_asked_for_only_with_leave_and_only_when_needed() {
+    fn node_faults_are_requested_only_when_allowed_and_needed() {
         use Capability::{DrainNodes, EnterPods, HoldContainer};
         let cluster = |node_faults| Kubeconfig {
             file: "f".into(),

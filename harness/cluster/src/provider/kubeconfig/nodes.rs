@@ -1,4 +1,4 @@
-//! Which nodes of a cluster may be disturbed, and which is left in peace.
+//! Which nodes of a cluster may be disturbed, and which one is reserved.
 
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
@@ -6,9 +6,9 @@ use kube::ResourceExt;
 /// The nodes of a cluster as a run uses them.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Nodes {
-    /// Those that scenarios may disturb.
+    /// The worker nodes, which scenarios may disturb.
     pub workers: Vec<String>,
-    /// Where clients live.
+    /// The reserved node, which runs the clients.
     pub quiet: Option<String>,
 }
 
@@ -16,17 +16,16 @@ impl Nodes {
     /// Why nodes cannot be drained, in words.
     pub fn too_few(&self) -> String {
         format!(
-            "{} of its nodes take pods, and {ENOUGH} are needed to set one aside and drain another",
+            "{} of its nodes are schedulable, and {ENOUGH} are needed to reserve one and drain another",
             self.workers.len()
         )
     }
 }
 
-/// Enough nodes that one can be set aside and another drained.
+/// Enough nodes that one can be reserved and another drained.
 const ENOUGH: usize = 3;
 
-/// As [`choose`], on a cluster that is ours alone: what must not be disturbed lives on the control plane, which takes
-/// no other pods.
+/// Like [`choose`], for a dedicated cluster: the reserved node is a control plane node that takes no other pods.
 pub fn choose_of_own(nodes: &[Node]) -> Nodes {
     let quiet = nodes.iter().filter(|node| node.labels().contains_key(CONTROL_PLANE) && !takes_pods(node));
     match quiet.map(ResourceExt::name_any).min() {
@@ -46,7 +45,7 @@ const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 /// Whether that many nodes have joined, all of them ready.
 ///
 /// # Errors
-/// Which ones lack.
+/// How many nodes have joined, and which are not ready.
 pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), String> {
     let mut unready: Vec<String> = nodes.iter().filter(|node| !is_ready(node)).map(|node| node.name_any()).collect();
     unready.sort();
@@ -57,7 +56,7 @@ pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), 
     }
 }
 
-/// The last of the nodes that take pods is set aside, where there are enough of them.
+/// Reserves the last schedulable node, if there are enough of them.
 pub fn choose(nodes: &[Node]) -> Nodes {
     let mut workers: Vec<String> = nodes.iter().filter(|node| takes_pods(node)).map(ResourceExt::name_any).collect();
     workers.sort();
@@ -91,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn only_nodes_that_take_pods_are_disturbed_and_one_is_set_aside() {
+    fn only_schedulable_nodes_are_used_and_one_is_reserved() {
         let nodes = [
             node("d", "True", false, ""),
             node("a", "True", false, ""),
@@ -111,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn on_a_cluster_of_our_own_clients_live_on_the_control_plane() {
+    fn a_dedicated_cluster_reserves_the_control_plane() {
         let mut control = node("z", "True", false, "NoSchedule");
         control.metadata.labels = Some([(CONTROL_PLANE.to_owned(), String::new())].into());
         let workers = vec!["a".to_owned(), "b".to_owned()];

@@ -1,7 +1,7 @@
-//! Whether a cluster has volumes for the claims of a system, asked before anything is created.
+//! Checks that a cluster can supply volumes for a system's claims before anything is created.
 //!
-//! A claim that names no class gets the default one. Where there is none, or not the one that is named, a claim is bound
-//! to a free volume that says the same of its class, such as administrators make by hand.
+//! A claim that names no class gets the default one. If there is no default, or the named class does not exist, the
+//! claim binds to an available, statically provisioned volume with the same class name.
 
 use crate::access::Access;
 use gauntlet_core::Error;
@@ -15,10 +15,10 @@ use std::collections::BTreeMap;
 
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 
-/// How many claims or volumes say what of their class. The empty name is that of no class.
+/// The number of claims or volumes per storage class. The empty name means no class.
 type Counts = BTreeMap<String, u64>;
 
-/// Nothing of a system starts without its volumes, so what is missing is no matter of single scenarios.
+/// A system cannot start without its volumes, so a shortage fails the whole run.
 ///
 /// # Errors
 /// There are fewer volumes than claims.
@@ -36,17 +36,17 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
     let volumes: Api<PersistentVolume> = Api::all(access.client.clone());
     let free = match volumes.list(&ListParams::default()).await {
         Ok(found) => count(found.items.iter().filter_map(class_if_free).map(|class| (class, 1))),
-        // They belong to no namespace, so not everybody may see them.
+        // Volumes are cluster-scoped, so the user may not be allowed to list them.
         Err(kube::Error::Api(status)) if status.code == 403 => Counts::new(),
         Err(error) => return Err(error).with_context(|| "cannot list volumes"),
     };
     enough(&wanted, &free)
 }
 
-/// Claims that an object makes.
+/// Claims that an object creates.
 #[derive(Debug, PartialEq, Eq)]
 struct Claims {
-    /// `None` asks for the default one.
+    /// `None` means the default class.
     class: Option<String>,
     number: u64,
 }
@@ -65,7 +65,7 @@ fn claims(object: &Value) -> Vec<Claims> {
     }
 }
 
-/// Those for which no class makes volumes.
+/// The claims that no storage class provisions dynamically.
 fn by_hand(claims: &[Claims], classes: &[StorageClass]) -> Counts {
     let is_made = |claim: &&Claims| match &claim.class {
         Some(name) => classes.iter().any(|class| class.name_any() == *name),
@@ -96,8 +96,8 @@ fn enough(wanted: &Counts, free: &Counts) -> Result<(), Error> {
         return Ok(());
     }
     let lacks = lacks.join("\n  ");
-    Err(Error::input(format!("the cluster has no storage class that makes volumes for the system:\n  {lacks}"))
-        .hint("make a class the default one, name one of the cluster's in the overlay, or make volumes"))
+    Err(Error::input(format!("the cluster has no storage class that provisions volumes for the system:\n  {lacks}"))
+        .hint("make a class the default one, name one of the cluster's in the overlay, or create PersistentVolumes"))
 }
 
 fn is_default(class: &StorageClass) -> bool {
@@ -162,10 +162,10 @@ mod tests {
             (counts(&[("", 20), ("fast", 2)]), Some("3 claims name the class `fast`, and 2 free volumes")),
             (counts(&[("fast", 3)]), Some("11 claims get no class, and 0 free volumes")),
         ] {
-            let trouble = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
-            assert_eq!(trouble.is_some(), problem.is_some(), "{free:?}");
-            if let (Some(trouble), Some(problem)) = (trouble, problem) {
-                assert!(trouble.message.contains(problem), "{trouble}");
+            let error = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
+            assert_eq!(error.is_some(), problem.is_some(), "{free:?}");
+            if let (Some(error), Some(problem)) = (error, problem) {
+                assert!(error.message.contains(problem), "{error}");
             }
         }
         let volume = |class: Value, phase: &str| -> PersistentVolume {

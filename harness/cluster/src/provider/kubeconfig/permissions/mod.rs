@@ -1,11 +1,11 @@
-//! What a run must be allowed to do on a cluster, asked before anything is done: all gaps at once. Without what every run
-//! does there is no run; without what a power takes there are no scenarios that need the power.
+//! Checks a run's permissions before it starts, and reports all missing ones together. A missing base permission fails
+//! the run; one that only a capability needs rules out the scenarios that use that capability.
 //!
-//! - [`table`]: which verbs these are
+//! - [`table`]: the required verbs
 
 mod table;
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::{Capability, Error};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec};
@@ -17,13 +17,13 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// Questions asked at once.
+/// The number of concurrent access reviews.
 const AT_ONCE: usize = 8;
 
-/// What is said before gaps are listed.
+/// The text before the list of missing permissions.
 const DENIED: &str = "the cluster does not allow you to";
 
-/// One thing to be allowed, in every namespace.
+/// One permission, required in every namespace.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Need {
     group: String,
@@ -37,7 +37,7 @@ impl Need {
         Self { group: group.to_owned(), resource: resource.to_owned(), subresource, verb }
     }
 
-    /// What it is to be done to.
+    /// The resource, with its subresource and group.
     fn object(&self) -> String {
         let Self { group, resource, subresource, .. } = self;
         let slash = if subresource.is_empty() { "" } else { "/" };
@@ -52,20 +52,21 @@ impl fmt::Display for Need {
     }
 }
 
-/// Powers that are not allowed, and why.
+/// Capabilities that are denied, and why.
 pub type Denials = BTreeMap<Capability, String>;
 
-/// Makes sure that everything is allowed that every run with these objects does, and finds out which of the capabilities are.
+/// Checks the permissions that every run with these objects needs, and returns the capabilities that are denied.
 ///
 /// # Errors
-/// All that is not allowed, where a run cannot do without some of it; or it cannot be asked.
+/// A base permission is missing (all missing permissions are listed), or the access review failed.
 pub async fn check(access: &Access, objects: &[&Value], capabilities: &BTreeSet<Capability>) -> Result<Denials, Error> {
     let kinds = access.kinds().await;
-    let kinds = kinds.map_err(|error| Error::input(format!("cannot discover the API's kinds: {}", said(&error))))?;
+    let kinds =
+        kinds.map_err(|error| Error::input(format!("cannot discover the API's kinds: {}", error_message(&error))))?;
     let mut always = table::always();
     always.extend(for_objects(&kinds, objects));
     let capabilities: BTreeMap<Capability, BTreeSet<Need>> =
-        capabilities.iter().map(|power| (*power, table::of(*power))).collect();
+        capabilities.iter().map(|capability| (*capability, table::of(*capability))).collect();
     let asked: BTreeSet<Need> = capabilities.values().flatten().chain(&always).cloned().collect();
     let denied: BTreeSet<Need> = futures::stream::iter(asked)
         .map(async |need| Ok::<_, Error>((!is_allowed(access, &need).await?).then_some(need)))
@@ -85,14 +86,14 @@ fn judge(
         return Err(Error::input(format!("{DENIED}:\n  {}", gaps(always, capabilities, denied).join("\n  ")))
             .hint("ask for a role that allows it, or name a context with one"));
     }
-    let of_power = |(power, needs): (&Capability, &BTreeSet<Need>)| {
+    let of_power = |(capability, needs): (&Capability, &BTreeSet<Need>)| {
         let gaps: Vec<String> = needs.iter().filter(|need| denied.contains(need)).map(ToString::to_string).collect();
-        (!gaps.is_empty()).then(|| (*power, format!("{DENIED}: {}", gaps.join(", "))))
+        (!gaps.is_empty()).then(|| (*capability, format!("{DENIED}: {}", gaps.join(", "))))
     };
     Ok(capabilities.iter().filter_map(of_power).collect())
 }
 
-/// A line for each thing: what may not be done to it, and for which capabilities that is where a run could do without.
+/// One line per resource: the denied verbs and, for optional ones, the capabilities that need them.
 fn gaps(
     always: &BTreeSet<Need>,
     capabilities: &BTreeMap<Capability, BTreeSet<Need>>,
@@ -100,7 +101,7 @@ fn gaps(
 ) -> Vec<String> {
     let only_for = |need: &Need| {
         let takers = capabilities.iter().filter(|(_, needs)| needs.contains(need) && !always.contains(need));
-        let takers: Vec<String> = takers.map(|(power, _)| power.to_string()).collect();
+        let takers: Vec<String> = takers.map(|(capability, _)| capability.to_string()).collect();
         if takers.is_empty() { String::new() } else { format!(", only for {}", takers.join(" and ")) }
     };
     let mut lines: BTreeMap<(String, String), Vec<&str>> = BTreeMap::new();
@@ -110,7 +111,7 @@ fn gaps(
     lines.iter().map(|((object, only_for), verbs)| format!("{} {object}{only_for}", verbs.join(", "))).collect()
 }
 
-/// What is done to the kinds of objects that are made.
+/// The permissions needed for the kinds of the objects to be created.
 fn for_objects(kinds: &Discovery, objects: &[&Value]) -> BTreeSet<Need> {
     let (definitions, others): (Vec<&Value>, Vec<&Value>) =
         objects.iter().partition(|object| object["kind"] == "CustomResourceDefinition");
@@ -132,7 +133,7 @@ fn for_objects(kinds: &Discovery, objects: &[&Value]) -> BTreeSet<Need> {
     owned.chain(definitions.iter().flat_map(|definition| of_definition(is_served(definition)))).collect()
 }
 
-/// A kind that is served already is left as it is; one that is made is awaited.
+/// The permissions for a CRD: one that is already served is left unchanged; a new one is created and awaited.
 fn of_definition(is_served: bool) -> Vec<Need> {
     let verbs: &[&'static str] = if is_served { &["get"] } else { &table::OWNED };
     let verbs = verbs.iter().chain(&["watch"]);
@@ -160,7 +161,8 @@ async fn is_allowed(access: &Access, need: &Need) -> Result<bool, Error> {
     let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
     let api: Api<SelfSubjectAccessReview> = Api::all(access.client.clone());
     let answer = api.create(&PostParams::default(), &review).await;
-    let answer = answer.map_err(|error| Error::input(format!("cannot ask what is allowed: {}", said(&error))))?;
+    let answer =
+        answer.map_err(|error| Error::input(format!("cannot check permissions: {}", error_message(&error))))?;
     Ok(answer.status.is_some_and(|status| status.allowed))
 }
 
@@ -171,14 +173,14 @@ mod tests {
     use serde_json::json;
 
     fn judged(denied: &[(&'static str, &str, &'static str)]) -> Result<Denials, Error> {
-        let capabilities = [DrainNodes, EnterPods].map(|power| (power, table::of(power))).into();
+        let capabilities = [DrainNodes, EnterPods].map(|capability| (capability, table::of(capability))).into();
         let denied: BTreeSet<Need> =
             denied.iter().map(|(verb, resource, subresource)| Need::new(verb, "", resource, subresource)).collect();
         judge(&table::always(), &capabilities, &denied)
     }
 
     #[test]
-    fn without_what_a_power_takes_only_the_power_is_missing() {
+    fn a_missing_optional_permission_denies_only_its_capability() {
         assert_eq!(judged(&[]).unwrap(), Denials::new());
         let denials = judged(&[("patch", "nodes", ""), ("create", "pods", "eviction")]).unwrap();
         let why = "the cluster does not allow you to: patch nodes, create pods/eviction";
@@ -186,24 +188,24 @@ mod tests {
     }
 
     #[test]
-    fn without_what_every_run_does_there_is_none_and_all_gaps_are_told_at_once() {
+    fn a_missing_base_permission_fails_and_lists_all_missing_ones() {
         let denied =
             [("list", "pods", ""), ("create", "pods", ""), ("get", "pods", "log"), ("create", "pods", "eviction")];
-        let trouble = judged(&denied);
-        let trouble = trouble.unwrap_err();
-        assert_eq!(trouble.exit_code().code(), 2);
-        let gaps: Vec<&str> = trouble.message.lines().skip(1).map(str::trim).collect();
+        let error = judged(&denied);
+        let error = error.unwrap_err();
+        assert_eq!(error.exit_code().code(), 2);
+        let gaps: Vec<&str> = error.message.lines().skip(1).map(str::trim).collect();
         assert_eq!(gaps, ["create, list pods", "create pods/eviction, only for drain-nodes", "get pods/log"]);
     }
 
     #[test]
-    fn a_gap_is_said_as_a_person_would_look_for_it() {
+    fn permissions_are_displayed_in_rbac_terms() {
         assert_eq!(Need::new("create", "", "pods", "eviction").to_string(), "create pods/eviction");
         assert_eq!(Need::new("list", "apps", "deployments", "").to_string(), "list deployments (apps)");
     }
 
     #[test]
-    fn objects_of_kinds_that_are_made_first_are_asked_about_too() {
+    fn kinds_are_resolved_from_new_crds() {
         let names = json!({"kind": "Rule", "plural": "rules"});
         let definition =
             json!({"kind": "CustomResourceDefinition", "spec": {"group": "monitoring.example", "names": names}});
@@ -214,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kind_that_is_served_already_is_only_looked_at() {
+    fn a_served_crd_needs_only_read_access() {
         let verbs = |is_served| of_definition(is_served).iter().map(|need| need.verb).collect::<Vec<&str>>();
         assert_eq!(verbs(true), ["get", "watch"]);
         assert_eq!(verbs(false), ["get", "list", "create", "patch", "delete", "watch"]);

@@ -1,4 +1,4 @@
-//! The verbs that a run uses: what every run does, and what each power takes besides.
+//! The verbs that a run uses: those of every run, and the extra ones of each capability.
 
 use super::Need;
 use gauntlet_core::Capability;
@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 /// `(verbs, group, resource, subresource)`.
 type Row = (&'static [&'static str], &'static str, &'static str, &'static str);
 
-/// What a run may do to what it has made.
+/// The verbs that a run uses on objects that it creates.
 pub const OWNED: [&str; 5] = ["get", "list", "create", "patch", "delete"];
 
-/// What every run does, whatever it deploys and tries.
+/// The permissions that every run needs.
 const ALWAYS: &[Row] = &[
     // Everything that decides whether a system is in order is watched.
     (&["list", "watch"], "", "pods", ""),
@@ -27,38 +27,38 @@ const ALWAYS: &[Row] = &[
     // Without these pods do not start.
     (&["list"], "", "serviceaccounts", ""),
     (&["list"], "", "persistentvolumeclaims", ""),
-    // What the cluster has.
+    // Discovery of the cluster's features.
     (&["list"], "storage.k8s.io", "storageclasses", ""),
     (&["list"], "storage.k8s.io", "csidrivers", ""),
     (&["list"], "networking.k8s.io", "ingressclasses", ""),
-    // Where clients ask.
+    // The addresses that clients connect to.
     (&["get"], "", "services", ""),
-    // Namespaces, certificates and secrets of the system; clients of ours, and what lets them in.
+    // The system's namespaces, certificates and Secrets; Gauntlet's clients and the policies that admit them.
     (&OWNED, "", "namespaces", ""),
     (&["watch"], "", "namespaces", ""),
     (&OWNED, "", "secrets", ""),
     (&OWNED, "", "pods", ""),
     (&OWNED, "networking.k8s.io", "networkpolicies", ""),
-    // A WebSocket is asked for by GET, and checked as that since Kubernetes 1.35, beside CREATE.
+    // A WebSocket is opened with GET; since Kubernetes 1.35 both GET and CREATE are checked.
     (&["get", "create"], "", "pods", "exec"),
     (&["get", "create"], "", "pods", "portforward"),
     (&["get"], "", "pods", "log"),
-    // What may be a secret there must be known before anything is told.
+    // Possible secrets in ConfigMaps must be known before anything is reported.
     (&["list"], "", "configmaps", ""),
 ];
 
-/// Taking the pods off a node, one by one.
+/// Draining a node by evicting its pods.
 const DRAINS: &[Row] = &[
     (&["patch"], "", "nodes", ""),
     (&["create"], "", "pods", "eviction"),
-    // `kubectl drain` looks whether they are still there.
+    // `kubectl drain` checks whether they still exist.
     (&["get"], "apps", "daemonsets", ""),
 ];
 
-/// A pod of ours on every node.
+/// Running the node agent on every node.
 const AGENTS: &[Row] = &[(&OWNED, "apps", "daemonsets", "")];
 
-/// Containers in pods that run; pods beside them, which a ConfigMap of ours controls; and where Services lead.
+/// Ephemeral containers in running pods; pods beside them, owned by a ConfigMap of Gauntlet's; and Service lookups.
 const ENTERS: &[Row] = &[
     (&["patch"], "", "pods", "ephemeralcontainers"),
     (&OWNED, "", "configmaps", ""),
@@ -67,7 +67,7 @@ const ENTERS: &[Row] = &[
     (&["get"], "batch", "jobs", ""),
 ];
 
-/// Backups run by hand, volumes that are lost, and what lies on them.
+/// Triggering backups manually, and deleting and restoring volumes.
 const RESTORES: &[Row] = &[
     (&["get"], "batch", "cronjobs", ""),
     (&OWNED, "batch", "jobs", ""),
@@ -76,10 +76,10 @@ const RESTORES: &[Row] = &[
     (&["patch"], "apps", "statefulsets", "scale"),
 ];
 
-/// What accounts of the system may do.
+/// Reviewing the permissions of the system's service accounts.
 const REVIEWS: &[Row] = &[(&["create"], "authorization.k8s.io", "subjectaccessreviews", "")];
 
-/// Claims of ours, and their volumes, which belong to no namespace.
+/// Gauntlet's claims and their cluster-scoped volumes.
 const VOLUMES: &[Row] = &[(&OWNED, "", "persistentvolumeclaims", ""), (&["get", "patch"], "", "persistentvolumes", "")];
 
 /// What every run needs.
@@ -87,7 +87,7 @@ pub fn always() -> BTreeSet<Need> {
     each(ALWAYS)
 }
 
-/// What a power takes besides. Those that the Kubernetes API does not give take nothing of it.
+/// The extra permissions that a capability needs. Capabilities that do not use the Kubernetes API need none.
 pub fn of(capability: Capability) -> BTreeSet<Need> {
     each(match capability {
         Capability::DrainNodes => DRAINS,
@@ -128,8 +128,8 @@ mod tests {
     }
 
     #[test]
-    fn what_only_some_scenarios_do_is_asked_for_with_their_powers_only() {
-        for (power, verb, group, resource, subresource) in [
+    fn optional_permissions_belong_only_to_their_capabilities() {
+        for (capability, verb, group, resource, subresource) in [
             (DrainNodes, "patch", "", "nodes", ""),
             (DrainNodes, "create", "", "pods", "eviction"),
             (HoldContainer, "create", "apps", "daemonsets", ""),
@@ -143,7 +143,7 @@ mod tests {
             (MakeVolumes, "patch", "", "persistentvolumes", ""),
         ] {
             let need = Need::new(verb, group, resource, subresource);
-            assert!(of(power).contains(&need), "{power} takes {need}");
+            assert!(of(capability).contains(&need), "{capability} takes {need}");
             assert!(!always().contains(&need), "{need} is not asked of every run");
         }
     }

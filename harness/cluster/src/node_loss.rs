@@ -1,6 +1,6 @@
-//! Nodes that are lost, one by one or by zones, and what a cluster does with their pods in the end.
+//! Loss of single nodes or whole zones, and the eviction of their pods.
 
-use crate::access::{Access, said};
+use crate::access::{Access, error_message};
 use crate::view::Snapshot;
 use futures::future::try_join_all;
 use gauntlet_core::Error;
@@ -14,15 +14,15 @@ use std::sync::Arc;
 /// The label that says which zone a node is in.
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// How many nodes a zone has where [`group_into_zones`] makes them.
+/// The number of nodes per zone created by [`group_into_zones`].
 pub const NODES_PER_ZONE: usize = 2;
 
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 
-/// Puts nodes of a cluster that was made for the run into zones of [`NODES_PER_ZONE`] nodes: `zone-1` and so on.
+/// Labels the nodes of a cluster created for the run with zones of [`NODES_PER_ZONE`] nodes: `zone-1` and so on.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn group_into_zones(access: &Access, nodes: &[String]) -> Result<(), Error> {
     let api: Api<Node> = Api::all(access.client.clone());
     let zones = nodes.chunks(NODES_PER_ZONE).zip(1..);
@@ -30,7 +30,8 @@ pub async fn group_into_zones(access: &Access, nodes: &[String]) -> Result<(), E
         async |(node, number)| {
             let label = Patch::Merge(json!({"metadata": {"labels": {ZONE: format!("zone-{number}")}}}));
             let labelled = api.patch(node, &PatchParams::default(), &label).await;
-            labelled.map_err(|error| Error::harness(format!("cannot put {node} into a zone: {}", said(&error))))
+            labelled
+                .map_err(|error| Error::harness(format!("cannot put {node} into a zone: {}", error_message(&error))))
         },
     ))
     .await
@@ -43,15 +44,15 @@ pub fn zones(snapshot: &Snapshot, nodes: &[String]) -> BTreeMap<String, String> 
     all.filter_map(|node| Some((node.name_any(), node.labels().get(ZONE)?.clone()))).collect()
 }
 
-/// Whether the cluster has noticed that a node is silent, and places no more pods there.
+/// Whether the node is tainted as unreachable, so that no more pods are scheduled there.
 pub fn is_noticed(snapshot: &Snapshot, node: &str) -> bool {
     let node = snapshot.nodes.iter().find(|other| other.name_any() == node);
     let taints = node.iter().filter_map(|node| node.spec.as_ref()?.taints.as_ref()).flatten();
     taints.into_iter().any(|taint| taint.key == UNREACHABLE && taint.effect == "NoSchedule")
 }
 
-/// Whether the cluster gives the pod up at some time after its node has fallen silent: after five minutes by default. Pods of
-/// DaemonSets wait for ever (kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration, "Taint based Evictions").
+/// Whether the pod is eventually evicted from an unreachable node, by default after five minutes. DaemonSet pods never
+/// are (kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration, "Taint based Evictions").
 pub fn is_given_up(pod: &Pod) -> bool {
     let tolerates = |toleration: &&Toleration| {
         toleration.key.as_deref().is_none_or(|key| key.is_empty() || key == UNREACHABLE)
@@ -62,10 +63,11 @@ pub fn is_given_up(pod: &Pod) -> bool {
     tolerating.peek().is_none() || tolerating.any(|toleration| toleration.toleration_seconds.is_some())
 }
 
-/// Deletes pods as the cluster does that gives them up, without waiting for that time. They go once their node answers.
+/// Deletes pods as taint-based eviction would, without waiting for the toleration period. They stay terminating until
+/// their node responds.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn give_up(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     try_join_all(pods.iter().map(async |pod| {
         let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
@@ -73,9 +75,11 @@ pub async fn give_up(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &namespace);
         match api.delete(&name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
             Ok(_) => Ok(()),
-            // Another one has its name already.
+            // The pod is already deleted or replaced.
             Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(()),
-            Err(error) => Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", said(&error)))),
+            Err(error) => {
+                Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error))))
+            }
         }
     }))
     .await

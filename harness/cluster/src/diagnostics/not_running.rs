@@ -1,4 +1,4 @@
-//! Why something cannot be asked: what does not run, in words. Pure.
+//! Pure functions that describe why a pod or container is not running and so cannot be queried.
 
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
@@ -11,7 +11,7 @@ pub fn not_running(pod: &Pod) -> Option<String> {
         return None;
     }
     let reason = statuses.iter().find_map(reason).or_else(|| pod.status.as_ref()?.phase.clone());
-    Some(format!("not running ({})", reason.unwrap_or_else(|| "nothing is known of it".to_owned())))
+    Some(format!("not running ({})", reason.unwrap_or_else(|| "no status".to_owned())))
 }
 
 /// Containers that never started, and why.
@@ -32,7 +32,7 @@ pub fn never_started(pod: &Pod) -> Vec<(String, String)> {
     absent.collect()
 }
 
-/// Members of a StatefulSet that there should be and that have no pod.
+/// The expected members of a StatefulSet that have no pod.
 pub fn without_pod(workload: &str, replicas: u32, pods: &[&Pod]) -> Vec<String> {
     let names: Vec<String> = pods.iter().map(|pod| pod.name_any()).collect();
     (0..replicas).map(|number| format!("{workload}-{number}")).filter(|name| !names.contains(name)).collect()
@@ -43,7 +43,7 @@ fn reason(status: &ContainerStatus) -> Option<String> {
     let waiting = state.waiting.as_ref().and_then(|waiting| waiting.reason.clone());
     let ended = || {
         let ended = state.terminated.as_ref()?;
-        Some(ended.reason.clone().unwrap_or_else(|| format!("ended with {}", ended.exit_code)))
+        Some(ended.reason.clone().unwrap_or_else(|| format!("exited with {}", ended.exit_code)))
     };
     waiting.or_else(ended)
 }
@@ -61,14 +61,14 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_run_is_named_with_its_reason() {
+    fn containers_that_do_not_run_are_reported_with_a_reason() {
         let waiting = |reason: &str| Some(json!({"waiting": {"reason": reason}}));
         for (pod, why, absent) in [
             (pod("Running", Some(json!({"running": {}}))), None, None),
             (pod("Running", waiting("CrashLoopBackOff")), Some("CrashLoopBackOff"), Some("CrashLoopBackOff")),
             (pod("Pending", waiting("ErrImagePull")), Some("ErrImagePull"), Some("ErrImagePull")),
             (pod("Pending", None), Some("Pending"), Some("Pending")),
-            (pod("Failed", Some(json!({"terminated": {"exitCode": 3}}))), Some("ended with 3"), None),
+            (pod("Failed", Some(json!({"terminated": {"exitCode": 3}}))), Some("exited with 3"), None),
         ] {
             assert_eq!(not_running(&pod), why.map(|why| format!("not running ({why})")), "{pod:?}");
             let expected: Vec<(String, String)> =

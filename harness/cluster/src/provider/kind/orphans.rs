@@ -1,5 +1,5 @@
-//! Clusters that Docker has and of which nothing is remembered here: the folder of records is gone, or another one is in
-//! use. Docker's engine may have other users, so their runs are not taken for dead: only a person can know.
+//! Orphans: clusters that exist in Docker but have no record here, because the state folder was deleted or another one
+//! is in use. The engine may have other users, so only a person can decide that their runs are dead.
 
 use super::command::Call;
 use super::programs::Programs;
@@ -8,24 +8,24 @@ use super::{Kind, NAMED, containers, programs, run_of};
 use gauntlet_core::Error;
 use std::time::Duration;
 
-/// How long kind may take to tell how a cluster is reached.
+/// How long kind may take to export a kubeconfig.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 impl Kind {
-    /// Ids of the clusters that look like those of runs and are on no record; none where Docker is not installed.
+    /// Ids of the clusters that are named like Gauntlet's but have no record; none if Docker is not installed.
     ///
     /// # Errors
-    /// The engine or the records cannot be asked.
+    /// The engine cannot be queried, or the records cannot be read.
     pub async fn lost(&self) -> Result<Vec<String>, Error> {
         let Some(docker) = programs::on_path(&self.path, "docker") else { return Ok(vec![]) };
         let there = containers::clusters(&docker).await?;
-        // In this order: what is there was on record before.
+        // Read the records second: a cluster is recorded before it is created.
         let on_record = Record::ids(&self.state_dir)?;
         let ids = there.iter().filter_map(|name| id_of(name)).filter(|id| !on_record.iter().any(|known| known == id));
         Ok(ids.map(str::to_owned).collect())
     }
 
-    /// Takes a lost cluster on record, so that it is found and deleted as any other.
+    /// Creates a record for an orphan, so that it is found and deleted like any other cluster.
     ///
     /// # Errors
     /// The record cannot be written.
@@ -41,11 +41,11 @@ fn id_of(name: &str) -> Option<&str> {
     (numbers.split('-').skip(1).all(|number| number.parse::<u32>().is_ok()) && !numbers.is_empty()).then_some(id)
 }
 
-/// Has kind tell how a cluster is reached, where that is not on record any more.
+/// Has kind export a cluster's kubeconfig, for a record that lacks it.
 pub(super) async fn export_kubeconfig(programs: &Programs, record: &Record, name: &str) -> Result<(), Error> {
     let arguments = ["export", "kubeconfig", "--name", name, "--kubeconfig"];
     let exported = Call::new(&programs.kind, arguments, ANSWERS_WITHIN).with([record.kubeconfig()]).run().await;
-    exported.map(drop).map_err(|trouble| trouble.doing(format!("cannot tell how {name} is reached")))
+    exported.map(drop).map_err(|error| error.doing(format!("cannot export the kubeconfig of {name}")))
 }
 
 #[cfg(test)]
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_named_as_clusters_of_runs_are_is_one() {
+    fn only_gauntlet_cluster_names_yield_an_id() {
         for (name, expected) in [
             ("gauntlet-20260101-000000-abcd-1-2", Some("20260101-000000-abcd-1-2")),
             ("gauntlet", None),

@@ -1,4 +1,4 @@
-//! What our own containers ask for, where a namespace says how much containers may ask for.
+//! Adapts the resources of Gauntlet's containers to a namespace's LimitRanges.
 
 use crate::access::Access;
 use gauntlet_core::Error;
@@ -8,10 +8,9 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 
-/// The pods with resources that the LimitRanges of their namespaces admit, and as little of them as these allow: what our
-/// pods take from a quota the system under test does not have. Where a range sets a minimum, that is what they request.
-/// Where it bounds containers in another way, the range's own defaults apply, which lie within its bounds (Kubernetes,
-/// `pkg/apis/core/v1/defaults.go`).
+/// The pods with the smallest resources that their namespaces' LimitRanges admit, since Gauntlet's pods share quotas
+/// with the system under test. If a range sets a minimum, they request it. If it bounds containers in another way, the
+/// range's defaults apply, which lie within its bounds (Kubernetes, `pkg/apis/core/v1/defaults.go`).
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.

@@ -1,24 +1,24 @@
-//! Which namespaces are a run's: on a cluster with other users, what happens in theirs is none of its business and does not
-//! belong into its report.
+//! Determines which namespaces belong to a run. On a shared cluster, activity in other namespaces stays out of the
+//! report.
 
 use crate::access::Access;
 use crate::ownership;
 use std::collections::BTreeMap;
 
-/// Remembers what it was told of each namespace: one that exists changes hands with nobody.
-pub struct Ours {
+/// Caches the ownership of each namespace, which does not change while the namespace exists.
+pub struct RunNamespaces {
     access: Access,
     run: String,
     known: BTreeMap<String, bool>,
 }
 
-impl Ours {
+impl RunNamespaces {
     pub fn of(access: Access, run: String) -> Self {
         Self { access, run, known: BTreeMap::new() }
     }
 
-    /// Whether a namespace is the run's. On a cluster that nobody else uses, all are; one that cannot be asked about is not,
-    /// and is asked about again.
+    /// Whether a namespace belongs to the run. On a dedicated cluster, all do. A failed lookup returns false and is not
+    /// cached.
     pub async fn has(&mut self, namespace: &str) -> bool {
         if !self.access.is_shared {
             return true;
@@ -27,12 +27,12 @@ impl Ours {
             return *known;
         }
         match ownership::is_of(&self.access, &self.run, namespace).await {
-            Ok(is_ours) => {
-                self.known.insert(namespace.to_owned(), is_ours);
-                is_ours
+            Ok(is_owned) => {
+                self.known.insert(namespace.to_owned(), is_owned);
+                is_owned
             }
             Err(error) => {
-                tracing::debug!(%error, namespace, "cannot be asked whose it is");
+                tracing::debug!(%error, namespace, "cannot determine the namespace's owner");
                 false
             }
         }
@@ -77,21 +77,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_namespaces_of_the_run_are_its_own_and_each_is_asked_about_once() {
+    async fn only_the_runs_namespaces_are_owned_and_lookups_are_cached() {
         let asked = Arc::new(AtomicUsize::new(0));
-        let mut ours = Ours::of(access(true, asked.clone()), "r1".to_owned());
+        let mut owned = RunNamespaces::of(access(true, asked.clone()), "r1".to_owned());
         for _ in 0..2 {
             for (namespace, expected) in [("r1", true), ("r2", false), ("foreign", false)] {
-                assert_eq!(ours.has(namespace).await, expected, "{namespace}");
+                assert_eq!(owned.has(namespace).await, expected, "{namespace}");
             }
         }
         assert_eq!(asked.load(Ordering::Relaxed), 3);
     }
 
     #[tokio::test]
-    async fn on_a_cluster_of_its_own_everything_is_the_runs_unasked() {
+    async fn a_dedicated_cluster_needs_no_lookups() {
         let asked = Arc::new(AtomicUsize::new(0));
-        assert!(Ours::of(access(false, asked.clone()), "r1".to_owned()).has("kube-system").await);
+        assert!(RunNamespaces::of(access(false, asked.clone()), "r1".to_owned()).has("kube-system").await);
         assert_eq!(asked.load(Ordering::Relaxed), 0);
     }
 }

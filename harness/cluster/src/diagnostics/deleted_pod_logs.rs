@@ -1,4 +1,5 @@
-//! What pods wrote that are about to be gone: when diagnostics are collected nobody can say it any more.
+//! Saves the logs of pods that are about to be deleted, since they are no longer available when diagnostics are
+//! collected.
 
 use super::logs;
 use super::sink::{Keep, cut};
@@ -9,8 +10,8 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::path::Path;
 
-/// Writes what each container of the pod has said, `room` bytes of each at the most: the last ones. The bytes that it
-/// took. What could not be had is said in its place.
+/// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
+/// cannot be read, the error is written instead.
 pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Redactor, room: usize) -> usize {
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let mut taken = 0;
@@ -32,7 +33,7 @@ pub async fn keep_logs(access: &Access, pod: &Pod, folder: &Path, redactor: &Red
     taken
 }
 
-/// A pod of a StatefulSet has the name of the one before.
+/// Includes part of the uid, since a StatefulSet's pod has the same name as its predecessor.
 fn file_name(pod: &Pod, container: &str) -> String {
     let uid = pod.uid().unwrap_or_default();
     let which = uid.split('-').next().unwrap_or_default();
@@ -45,7 +46,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_pod_that_takes_the_name_of_another_leaves_its_log_alone() {
+    fn pods_with_the_same_name_get_different_log_files() {
         let name = |uid: &str| {
             let pod = json!({"metadata": {"namespace": "shop", "name": "db-0", "uid": uid}});
             file_name(&serde_json::from_value(pod).unwrap(), "db")

@@ -1,4 +1,4 @@
-//! The order in which objects are applied: what others refer to comes first.
+//! The order in which objects are applied: dependencies first.
 
 use serde_json::Value;
 
@@ -44,7 +44,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_others_refer_to_comes_first() {
+    fn dependencies_come_first() {
         let mut objects: Vec<Value> =
             ["Widget", "Deployment", "Service", "CustomResourceDefinition", "Namespace", "ConfigMap"]
                 .iter()
