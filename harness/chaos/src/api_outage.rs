@@ -1,8 +1,8 @@
-//! Takes the API server away until healed. Right before, pods are deleted without notice. The scheduler is stopped by then, so that
-//! their replacements cannot start before the API server is back: there is something to catch up with.
+//! Stops the API server until healed. Just before, the scheduler is stopped and pods are force-deleted, so their
+//! replacements cannot start until the API server is back and the cluster has work to catch up on.
 //!
-//! The proof asks over connections of its own: the API server has to refuse them. It is back when it calls itself ready, nodes give
-//! signs of life again, and watches show what it has.
+//! The proof opens new connections, which the API server must refuse. The fault is healed when the API server reports
+//! ready, nodes renew their leases, and watches are up to date.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -16,49 +16,50 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::Duration;
 
-/// An API server may finish what it has begun.
+/// Allows the API server to finish in-flight requests.
 const AWAY_WITHIN: Duration = Duration::from_secs(30);
 
-/// Nodes give a sign of life every 10 s, and watches that were interrupted for long pause between their tries.
+/// Nodes renew their leases every 10 s, and watches back off after a long interruption.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
 /// Stops the API server until healed.
 pub struct ApiOutage {
-    /// Deleted right before.
+    /// Pods to delete just before the outage.
     pods: Vec<PodId>,
-    /// The last signs of life of the nodes before.
+    /// The nodes' last heartbeats before the outage.
     heartbeats: Vec<Heartbeat>,
 }
 
 impl ApiOutage {
     pub const NEEDS: Capability = Capability::StopApi;
 
-    /// These pods are deleted right before; there may be none.
+    /// `pods` are deleted just before the outage; the list may be empty.
     pub fn new(pods: Vec<PodId>) -> Self {
         Self { pods, heartbeats: vec![] }
     }
 
     async fn is_back(&self, fault_context: &FaultContext) -> Result<(), String> {
-        match ask(fault_context).await? {
+        match probe_readiness(fault_context).await? {
             Readiness::Ready => {}
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => return Err(why),
         }
         let now = heartbeats(fault_context).await.map_err(|error| error.message)?;
         let mut heard = fault_context.cluster.workers().iter().zip(self.heartbeats.iter().zip(&now));
         if let Some((node, _)) = heard.find(|(_, (before, now))| before.renewed == now.renewed) {
-            return Err(format!("{node} has given no sign of life since"));
+            return Err(format!("{node} has not renewed its lease since the outage"));
         }
         fault_context.view.check_current(fault_context.cluster.access()).await
     }
 }
 
-/// Over a connection that is made for it.
-async fn ask(fault_context: &FaultContext) -> Result<Readiness, String> {
+/// Probes the API server's readiness over a new connection.
+async fn probe_readiness(fault_context: &FaultContext) -> Result<Readiness, String> {
     let access = Access::from_kubeconfig(&fault_context.cluster.access().kubeconfig).await;
     Ok(access.map_err(|error| error.message)?.readiness().await)
 }
 
-/// What a refused connection said, or what happened instead: an API server that is slow or resets connections may still work.
+/// The error message of a refused connection. Any other result is an `Err`: an API server that is slow or resets
+/// connections may still work.
 fn refusal(answer: Readiness) -> Result<String, String> {
     match answer {
         Readiness::Refused(why) => Ok(why),
@@ -94,7 +95,7 @@ impl Fault for ApiOutage {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let look = async || refusal(ask(fault_context).await?);
+        let look = async || refusal(probe_readiness(fault_context).await?);
         let what = "the API server to refuse connections";
         match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
             Ok(message) => Proof::Shown(Observed::ApiRefuses { message }),
@@ -104,9 +105,9 @@ impl Fault for ApiOutage {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let look = async || self.is_back(fault_context).await;
-        let what = "the API server to be ready, nodes to be heard and watches to go on";
+        let what = "the API server to be ready, nodes to renew their leases and watches to resume";
         let back = poll_until(fault_context.progress.as_ref(), what, BACK_WITHIN, look).await;
-        // Requests that failed meanwhile were to fail.
+        // Discard the retry statistics: failures during the outage were expected.
         let _ = fault_context.cluster.access().retry_stats.take_summary();
         match back {
             Ok(()) => Proof::Shown(Observed::ApiBack),
@@ -120,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_refused_connection_shows_that_the_api_server_is_away() {
+    fn only_a_refused_connection_proves_an_api_outage() {
         for (answer, is_away) in [
             (Readiness::Refused("Connection refused (os error 111)".into()), true),
             (Readiness::Unreachable("Connection reset by peer (os error 104)".into()), false),

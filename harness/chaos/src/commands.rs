@@ -1,4 +1,4 @@
-//! What commands of a document may change in a cluster, as it was before them: enough to give it back, whatever became of the commands.
+//! Saves the cluster state that documented commands may change, so that it can be restored whether or not they succeed.
 
 use crate::mistake::Changed;
 use futures::future::try_join_all;
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// Images of Deployments, Jobs that are there, and a node that takes pods.
+/// Saved state: Deployment images, existing Jobs, and a schedulable node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Before {
@@ -23,10 +23,10 @@ pub struct Before {
 }
 
 impl Before {
-    /// As it is now. Jobs are given by namespace and name.
+    /// Captures the current state. Jobs are given by namespace and name.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn of(
         access: &Access,
         deployments: &[&Arc<Deployment>],
@@ -38,10 +38,10 @@ impl Before {
         Ok(Self { deployments: deployments.iter().map(|deployment| images(deployment)).collect(), jobs, node })
     }
 
-    /// Gives Deployments their images, creates Jobs that are gone, and lets the node take pods.
+    /// Restores Deployment images, recreates deleted Jobs, and uncordons the node.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn restore(&self, access: &Access) -> Result<(), Error> {
         try_join_all(self.deployments.iter().map(|deployment| deployment.correct(access))).await?;
         for job in &self.jobs {
@@ -57,7 +57,7 @@ impl Before {
     }
 }
 
-/// The images of a Deployment, as a patch that gives them back.
+/// A patch that restores the Deployment's current images.
 fn images(deployment: &Deployment) -> Changed {
     let pods = deployment.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
     let of = |containers: &[Container]| -> Vec<Value> {

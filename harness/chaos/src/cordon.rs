@@ -21,7 +21,7 @@ impl Cordon {
         match nodes::is_cordoned(fault_context.cluster.access(), node).await {
             Ok(is_set) if is_set == wanted => Proof::Shown(Observed::Unschedulable { node: node.clone(), is_set }),
             Ok(cordoned) => Proof::Missing(format!("{node} has unschedulable={cordoned}")),
-            Err(trouble) => Proof::Missing(trouble.message),
+            Err(error) => Proof::Missing(error.message),
         }
     }
 }
@@ -34,7 +34,7 @@ impl Fault for Cordon {
 
     async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
         if nodes::is_cordoned(fault_context.cluster.access(), &self.node).await? {
-            return Err(Error::harness(format!("{} is cordoned already, and not by us", self.node)));
+            return Err(Error::harness(format!("{} is already cordoned, and not by Gauntlet", self.node)));
         }
         Ok(())
     }

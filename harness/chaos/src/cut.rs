@@ -1,4 +1,5 @@
-//! Damages a file on a claim until healed: in half, as a copy that broke off leaves it, or otherwise.
+//! Damages a file on a PersistentVolumeClaim until healed, for example by truncating it to half, like an interrupted
+//! copy.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -9,7 +10,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Observed, Proof};
 use serde::Deserialize;
 
-/// A file as it is read back.
+/// A file's name, size and digest, as read from the volume.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Content {
     pub file: String,
@@ -18,10 +19,10 @@ pub struct Content {
     pub digest: String,
 }
 
-/// Damages a file on a claim. Healed, the file is whole again.
+/// Damages a file on a claim. Healing restores the file.
 pub struct CutFile {
     claim: Claim,
-    /// Below the claim; of a folder, its largest file is cut.
+    /// Relative to the volume root. For a folder, its largest file is damaged.
     path: String,
     damage: Damage,
     whole: Option<Content>,
@@ -37,8 +38,8 @@ impl CutFile {
     }
 
     async fn read(&self, fault_context: &FaultContext) -> Result<Content, Error> {
-        let told = self.claim.keep(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
-        serde_json::from_str(&told).with_context(|| format!("cannot tell what is in {}", self.path))
+        let output = self.claim.keep(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
+        serde_json::from_str(&output).with_context(|| format!("cannot parse the digest of {}", self.path))
     }
 
     async fn shown(
@@ -46,8 +47,8 @@ impl CutFile {
         fault_context: &FaultContext,
         judge: fn(&Content, &Content) -> Result<Observed, String>,
     ) -> Proof {
-        let Some(whole) = &self.whole else { return Proof::Missing("the whole file was never read".to_owned()) };
-        let now = self.read(fault_context).await.map_err(|trouble| trouble.message);
+        let Some(whole) = &self.whole else { return Proof::Missing("the undamaged file was never read".to_owned()) };
+        let now = self.read(fault_context).await.map_err(|error| error.message);
         now.and_then(|now| judge(whole, &now)).map_or_else(Proof::Missing, Proof::Shown)
     }
 }
@@ -96,7 +97,7 @@ fn is_whole(whole: &Content, now: &Content) -> Result<Observed, String> {
     if now == whole {
         return Ok(Observed::FileRestored { file: now.file.clone(), size: now.size });
     }
-    Err(format!("{} has {} bytes and is not what {} was", now.file, now.size, whole.file))
+    Err(format!("{} has {} bytes and differs from the original {}", now.file, now.size, whole.file))
 }
 
 #[cfg(test)]
@@ -108,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn only_fewer_bytes_of_the_same_file_are_a_cut_and_only_the_same_bytes_are_whole() {
+    fn truncation_corruption_and_restoration_are_distinguished() {
         let whole = content(10, "a");
         for (now, cut, healed) in [
             (content(5, "b"), true, false),

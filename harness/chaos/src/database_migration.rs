@@ -1,11 +1,11 @@
-//! Rolls out the migrations of a release, and kills who makes them in the middle of a step. Another run has to complete them, which is for
-//! scenarios to look at. Stand-ins make them: nobody knows when a real program is half done.
+//! Rolls out a release's database migrations and kills their pod in the middle of a step. Scenarios check that a later
+//! run completes them. Stand-ins run the migrations, since there is no way to know when a real program is half done.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::{PodId, SHOWS_WITHIN};
 use async_trait::async_trait;
-use gauntlet_cluster::access::{Access, RUN_LABEL, said};
+use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
@@ -24,26 +24,26 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// How long a migration may take to come to the middle of its steps: a pod has to start, and to reach the database.
+/// Timeout for a migration to reach its midpoint: a pod has to start and connect to the database.
 const HALF_DONE_WITHIN: Duration = Duration::from_secs(120);
 
-/// Long enough to notice that it is half done, and to kill it.
+/// The migration's pause at its midpoint: long enough to detect it and kill the pod.
 const PAUSE: Duration = Duration::from_secs(15);
 
-/// How long a node may take to kill a pod that was deleted without notice.
+/// How long a node may take to kill a force-deleted pod.
 const DIES_WITHIN: Duration = Duration::from_secs(5);
 
-/// How long the pods that have made migrations may take to go; those of a Deployment are replaced one after the other.
+/// Timeout for the migration pods to be deleted; a Deployment replaces its pods one at a time.
 const GONE_WITHIN: Duration = Duration::from_secs(300);
 
-/// Kubernetes takes names of Jobs of up to 63 characters.
+/// Kubernetes limits Job names to 63 characters.
 const LONGEST_NAME: usize = 63;
 
-/// Who makes the migrations of a release.
+/// The workload that runs a release's database migrations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "made-by")]
 pub enum DatabaseMigration {
-    /// A Job of ours, as the deployment has one: each release brings its own.
+    /// A Job that Gauntlet creates from the system's migration Job, one per release.
     Job { namespace: String, job: String, release: String },
     /// An init container of a Deployment.
     InitContainer { namespace: String, deployment: String, container: String, release: String },
@@ -56,7 +56,7 @@ impl DatabaseMigration {
         }
     }
 
-    /// The workload that makes it.
+    /// The name of the workload that runs the migration.
     pub fn name(&self) -> &str {
         match self {
             Self::Job { job: name, .. } | Self::InitContainer { deployment: name, .. } => name,
@@ -69,7 +69,7 @@ impl DatabaseMigration {
         }
     }
 
-    /// The container of a pod that makes it. `None` of other pods.
+    /// The pod's container that runs this migration. `None` for other pods.
     fn container<'a>(&self, pod: &'a Pod) -> Option<&'a Container> {
         if pod.namespace().as_deref() != Some(self.namespace()) {
             return None;
@@ -82,10 +82,10 @@ impl DatabaseMigration {
         spec.init_containers.iter().flatten().chain(&spec.containers).find(of_release)
     }
 
-    /// What came of it.
+    /// The migration's result.
     ///
     /// # Errors
-    /// It has not ended; what is there instead.
+    /// The migration has not finished; the error describes its current state.
     pub fn end(&self, snapshot: &Snapshot) -> Result<End, String> {
         match self {
             Self::Job { namespace, job, .. } => {
@@ -106,10 +106,10 @@ impl DatabaseMigration {
         }
     }
 
-    /// Removes what was rolled out. What the migrations have made stays in the database, as after a release.
+    /// Removes what was rolled out. The schema changes stay in the database, as after a release.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn remove(&self, access: &Access) -> Result<(), Error> {
         match self {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
@@ -117,22 +117,22 @@ impl DatabaseMigration {
                 let env = [RELEASE, PAUSE_MS].map(|name| json!({"name": name, "$patch": "delete"}));
                 match change(access, namespace, deployment, container, &env).await {
                     Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-                    removed => removed.map_err(|error| refused("take back the migration of", self, &error)),
+                    removed => removed.map_err(|error| refused("revert the migration of", self, &error)),
                 }
             }
         }
     }
 }
 
-/// What came of a migration.
+/// The result of a migration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
     Complete,
-    /// Nobody tries again, for this reason.
+    /// Failed for this reason, with no further retries.
     GivenUp(String),
 }
 
-/// Changes variables of an init container.
+/// Patches the environment variables of an init container.
 async fn change(
     access: &Access,
     namespace: &str,
@@ -147,22 +147,23 @@ async fn change(
 }
 
 fn refused(doing: &str, migration: &DatabaseMigration, error: &kube::Error) -> Error {
-    Error::harness(format!("cannot {doing} {}/{}: {}", migration.namespace(), migration.name(), said(error)))
+    Error::harness(format!("cannot {doing} {}/{}: {}", migration.namespace(), migration.name(), error_message(error)))
 }
 
 /// The migrations of a release, of which the first run is killed.
 pub struct InterruptedMigration {
-    /// What the manifests call the workload that makes them.
+    /// The name of the migrating workload in the manifests.
     workload: String,
     migration: DatabaseMigration,
-    /// The Job to create, where that makes it.
+    /// The Job to create, if a Job runs the migration.
     job: Option<Value>,
     /// The pod that was killed, or why none was.
     killed: Result<PodId, String>,
 }
 
 impl InterruptedMigration {
-    /// One for each workload of these objects that migrates a database. `release` is new to the database, and a part of names.
+    /// One fault for each workload in `objects` that migrates a database. `release` must be new to the database, and is
+    /// used in object names.
     pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
         let mut all = Vec::new();
         for object in objects {
@@ -173,7 +174,7 @@ impl InterruptedMigration {
         all
     }
 
-    /// What the manifests call the workload that makes them: the same in every run.
+    /// The name of the migrating workload in the manifests, which is the same in every run.
     pub fn workload(&self) -> &str {
         &self.workload
     }
@@ -196,7 +197,7 @@ impl InterruptedMigration {
             }
             _ => return None,
         };
-        Some(Self { workload, migration, job, killed: Err("it was not begun".to_owned()) })
+        Some(Self { workload, migration, job, killed: Err("the migration was not started".to_owned()) })
     }
 
     pub fn migration(&self) -> &DatabaseMigration {
@@ -217,18 +218,18 @@ impl InterruptedMigration {
 
     /// The pod that is in the middle of a step.
     async fn half_done(&self, access: &Access, snapshot: &Snapshot) -> Result<PodId, String> {
-        let mut said = "no pod has begun it".to_owned();
+        let mut last_seen = "no pod has started the migration".to_owned();
         for pod in snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()) {
             let Some(container) = self.migration.container(pod) else { continue };
             let (namespace, name) = (self.migration.namespace(), pod.name_any());
             let place = ContainerRef { namespace, pod: &name, container: &container.name };
             match exec::logs(access, place, false, Some(1)).await {
                 Ok(log) if log.contains(HALF_DONE) => return Ok(PodId::of(pod)),
-                Ok(log) => said = format!("{name} has come to: {}", log.trim()),
-                Err(error) => said = error,
+                Ok(log) => last_seen = format!("{name} last logged: {}", log.trim()),
+                Err(error) => last_seen = error,
             }
         }
-        Err(said)
+        Err(last_seen)
     }
 }
 
@@ -236,7 +237,8 @@ fn variables(release: &str) -> [Value; 2] {
     [json!({"name": RELEASE, "value": release}), json!({"name": PAUSE_MS, "value": PAUSE.as_millis().to_string()})]
 }
 
-/// The Job that the release brings: that of the deployment under another name, with the container at that place told what to do.
+/// The release's Job: a renamed copy of the system's Job, with the release's variables set on the container at index
+/// `place`.
 fn job_of_release(object: &Value, place: usize, run: &str, release: &str) -> Value {
     let mut job = object.clone();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
@@ -248,7 +250,7 @@ fn job_of_release(object: &Value, place: usize, run: &str, release: &str) -> Val
     job["metadata"] =
         json!({"name": format!("{name}-{release}"), "namespace": metadata["namespace"], "labels": labels});
     if let Some(spec) = job["spec"].as_object_mut() {
-        // Its end has to be seen.
+        // Keep the finished Job so that its result can be observed.
         spec.remove("ttlSecondsAfterFinished");
     }
     let container = &mut job["spec"]["template"]["spec"]["containers"][place];
@@ -266,7 +268,7 @@ impl Fault for InterruptedMigration {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let access = fault_context.cluster.access();
         self.begin(access).await?;
-        // It was not half done yet when it was last looked at in vain, in milliseconds from here.
+        // Time of the last poll at which the migration was not yet half done, in milliseconds since `start`.
         let (start, before_ms) = (Instant::now(), AtomicU64::new(0));
         let this: &Self = self;
         let look = async || {
@@ -294,7 +296,7 @@ impl Fault for InterruptedMigration {
         let half_done_for = start.elapsed().saturating_sub(Duration::from_millis(before_ms.into_inner()));
         self.killed = match half_done_for + DIES_WITHIN < PAUSE {
             true => Ok(pod),
-            false => Err(format!("{} may have ended its step before it was killed", pod.name)),
+            false => Err(format!("{} may have finished its step before it was killed", pod.name)),
         };
         Ok(())
     }
@@ -321,7 +323,7 @@ impl Fault for InterruptedMigration {
             left.map_or(Ok(()), |pod| Err(format!("{} is still there", pod.name_any())))
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("pods with the migration to go", GONE_WITHIN, progress, gone).await {
+        match fault_context.view.until("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
             Ok(()) => Proof::Shown(Observed::ReleaseGone),
             Err(error) => Proof::Missing(error.message),
         }

@@ -1,10 +1,10 @@
-//! Denies all traffic into pods of our own by a NetworkPolicy, until healed: whether policies are enforced at all, shown
-//! before anything is concluded from silence.
+//! Denies all ingress to harness pods with a NetworkPolicy until healed. This proves that policies are enforced before
+//! anything is concluded from a probe that gets no response.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use gauntlet_cluster::access::{RUN_LABEL, said};
+use gauntlet_cluster::access::{RUN_LABEL, error_message};
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::probe::{self, Target};
 use gauntlet_core::matrix::Seen;
@@ -19,20 +19,20 @@ use std::sync::OnceLock;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long enforcement may take to follow a policy.
+/// How long a policy change may take to be enforced.
 const FOLLOWS_WITHIN: Duration = Duration::from_secs(30);
 
-/// One try.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// Timeout of one probe.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Between tries; what a pod reaches cannot be watched.
-const ASK_EVERY: Duration = Duration::from_millis(200);
+/// Interval between probes; connectivity cannot be watched.
+const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
-/// So many tries in a row must agree before anything is concluded: a network that follows a policy node by node, or that
-/// refuses only so often in a second, says something else from one moment to the next.
+/// The number of consecutive probes that must agree. Results fluctuate while a policy is applied node by node, or if
+/// the network rate-limits rejections.
 const AGREE: usize = 3;
 
-/// Who asks whom, both pods of ours.
+/// A probe from one harness pod to another.
 #[derive(Debug, Clone)]
 pub struct Canary {
     pub namespace: String,
@@ -42,23 +42,24 @@ pub struct Canary {
 }
 
 impl Canary {
-    /// What one try comes to.
+    /// Probes the target once.
     ///
     /// # Errors
-    /// It could not be tried.
+    /// The probe could not be run.
     pub async fn ask(&self, fault_context: &FaultContext) -> Result<Seen, Error> {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let seen =
-            probe::probe(fault_context.cluster.access(), place, std::slice::from_ref(&self.target), PATIENCE).await?;
-        seen.first().copied().ok_or_else(|| Error::harness("the prober said nothing"))
+            probe::probe(fault_context.cluster.access(), place, std::slice::from_ref(&self.target), PROBE_TIMEOUT)
+                .await?;
+        seen.first().copied().ok_or_else(|| Error::harness("the prober returned no result"))
     }
 
-    /// Asks until its target answers and goes on doing so, as it has to without a policy.
+    /// Probes until the target responds consistently, as it must without a policy.
     pub async fn is_answered(&self, fault_context: &FaultContext) -> Proof {
         self.tries(fault_context, false).await.0
     }
 
-    /// Asks until the answers are those that a policy, or the lack of one, leads to, and stay so. With all tries.
+    /// Probes until the results consistently match the presence or absence of a policy. Also returns all attempts.
     async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Try>) {
         let wanted = if has_policy { is_denied } else { is_open };
         let deadline = Instant::now() + FOLLOWS_WITHIN;
@@ -67,7 +68,7 @@ impl Canary {
             let began = Instant::now();
             match self.ask(fault_context).await {
                 Ok(seen) => tries.push(Try { began, seen }),
-                Err(trouble) => return (Proof::Missing(trouble.message), tries),
+                Err(error) => return (Proof::Missing(error.message), tries),
             }
             let (pod, target) = (self.pod.clone(), self.target.to_string());
             let seen: Vec<Seen> = tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect();
@@ -79,31 +80,31 @@ impl Canary {
                 let seen = seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", ");
                 return (Proof::Missing(format!("{pod} → {target} {policy}; last seen: {seen}")), tries);
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(PROBE_INTERVAL).await;
         }
     }
 }
 
-/// When the canary asked, and what it saw.
+/// One canary probe: its start time and result.
 #[derive(Debug, Clone, Copy)]
 struct Try {
     began: Instant,
     seen: Seen,
 }
 
-/// The last tries, where all of them are as wanted.
+/// The last `AGREE` attempts, if all of them satisfy `wanted`.
 fn agreed(tries: &[Try], wanted: fn(Seen) -> bool) -> Option<&[Try]> {
     let last = tries.get(tries.len().checked_sub(AGREE)?..)?;
     last.iter().all(|one| wanted(one.seen)).then_some(last)
 }
 
-/// How policies deny, where they do: a refusal among silences is one that was not held back.
+/// How policies deny traffic, if they do. A refusal among timeouts means rate-limited rejections.
 fn enforcement(tries: &[Try]) -> Option<Enforcement> {
     let refused = agreed(tries, is_denied)?.iter().any(|one| one.seen == Seen::Refused);
     Some(if refused { Enforcement::Rejects } else { Enforcement::Drops })
 }
 
-/// A policy that lets nobody reach the pods with some labels.
+/// A policy that denies all ingress to the pods with the given labels.
 pub struct DenyIngress {
     run: String,
     policy: String,
@@ -114,7 +115,7 @@ pub struct DenyIngress {
 }
 
 impl DenyIngress {
-    /// `run` is the label of everything that is made.
+    /// `run` is the run label set on every created object.
     pub fn new(run: &str, policy: &str, labels: BTreeMap<String, String>, canary: Canary) -> Self {
         Self { run: run.to_owned(), policy: policy.to_owned(), labels, canary, made: None, tries: OnceLock::new() }
     }
@@ -123,19 +124,19 @@ impl DenyIngress {
         self.tries.get().map_or(&[], Vec::as_slice)
     }
 
-    /// From the answer of the API server to the beginning of the first try from which on all were denied: enforcement took
-    /// no longer. Not known to less than the time between two tries.
+    /// Upper bound on the enforcement delay: from the API server's response to the start of the first probe of the
+    /// final series of denials. The resolution is the time between two probes.
     pub fn enforced_after(&self) -> Option<Duration> {
         let denied = agreed(self.tries(), is_denied)?.first()?;
         Some(denied.began.duration_since(self.made?))
     }
 
-    /// How the policy denies, where it took effect.
+    /// How the policy denies traffic, if it took effect.
     pub fn enforcement(&self) -> Option<Enforcement> {
         enforcement(self.tries())
     }
 
-    /// Whether the pods were still reached, each time, when there was no more time to wait.
+    /// Whether the pods were still consistently reachable at the timeout.
     pub fn is_ignored(&self) -> bool {
         agreed(self.tries(), is_open).is_some()
     }
@@ -165,7 +166,7 @@ impl Fault for DenyIngress {
         let policy = serde_json::from_value(policy).map_err(|error| Error::harness(error.to_string()))?;
         let created = api.create(&PostParams::default(), &policy).await;
         self.made = Some(Instant::now());
-        created.map(drop).map_err(|error| Error::harness(said(&error)))
+        created.map(drop).map_err(|error| Error::harness(error_message(&error)))
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
@@ -189,17 +190,17 @@ mod tests {
     }
 
     #[test]
-    fn only_answers_that_agree_tell_whether_and_how_policies_deny() {
+    fn enforcement_needs_consecutive_denials() {
         use Enforcement::{Drops, Rejects};
         for (seen, expected) in [
             (&[][..], None),
             (&[Timeout, Timeout], None),
             (&[Timeout, Timeout, Timeout], Some(Drops)),
             (&[Refused, Refused, Refused], Some(Rejects)),
-            // Refusals that are held back are silence.
+            // Rate-limited refusals appear as timeouts.
             (&[Refused, Timeout, Timeout], Some(Rejects)),
             (&[Timeout, Refused, Timeout], Some(Rejects)),
-            // The policy has come to one node and not yet to the other.
+            // The policy has reached only one of the nodes.
             (&[Timeout, Open, Timeout], None),
             (&[Refused, Open, Timeout, Timeout, Timeout], Some(Drops)),
             (&[Timeout, Timeout, Timeout, Open], None),

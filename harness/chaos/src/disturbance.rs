@@ -1,4 +1,4 @@
-//! What may be done to a cluster, as data: enough for another process to undo it.
+//! Serializable descriptions of faults, with enough data for another process to heal them.
 
 use crate::commands::Before;
 use crate::database_migration::DatabaseMigration;
@@ -7,7 +7,7 @@ use crate::mistake::Changed;
 use crate::outage::Outage;
 use crate::release::{Defect, Release};
 use futures::future::{join_all, try_join_all};
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::traffic::{Effect, TrafficFault};
 use gauntlet_cluster::{Cluster, jobs, nodes, volumes};
@@ -25,35 +25,35 @@ use std::fmt;
 pub enum Disturbance {
     /// The container's process is killed and kept from starting.
     HoldContainer { namespace: String, pod: String, container: String },
-    /// The nodes are without power, stand still, or are off their network.
+    /// The nodes are powered off, frozen, or disconnected from the network.
     NodeOutage { nodes: Vec<String>, outage: Outage },
-    /// The API server is away. These pods were deleted without notice right before, which there is no need to undo.
+    /// The API server is stopped. `pods` were force-deleted just before, which needs no healing.
     ApiOutage { pods: Vec<String> },
-    /// What the node sends is delayed, lost or limited.
+    /// The node's outgoing traffic is delayed, dropped or rate-limited.
     ShapeNode { node: String, effect: Effect },
     /// The node takes no new pods.
     Cordon { node: String },
-    /// Traffic between some parties does not arrive, or not all of it.
+    /// Some or all traffic between the parties is dropped.
     Traffic { id: String, fault: TrafficFault },
     /// The StatefulSet's pods are stopped and their volumes deleted.
     LoseVolumes { namespace: String, stateful_set: String, replicas: i32 },
-    /// Everything in a store is deleted through the store itself. There is nothing to undo: what was lost only a restore
-    /// brings back.
+    /// All data in a store is deleted through the store itself. There is nothing to heal: only a restore brings the
+    /// data back.
     Wipe { store: String },
-    /// A NetworkPolicy of ours.
+    /// A NetworkPolicy created by Gauntlet.
     Policy { namespace: String, policy: String },
-    /// A Job of ours whose pods have a small volume where their template has a claim.
+    /// A Job created by Gauntlet, whose pods mount a small volume in place of the template's claim.
     SmallVolume { namespace: String, job: String },
-    /// Half of a file on a claim is missing.
+    /// A file on a claim is damaged.
     CutFile {
         claim: Box<Claim>,
         path: String,
         #[serde(default)]
         damage: Damage,
     },
-    /// Every pod of these workloads is replaced, as their strategies say. There is nothing to undo.
+    /// Every pod of these workloads is replaced according to their update strategies. There is nothing to heal.
     RollingRestart { workloads: Vec<String> },
-    /// These pods were deleted without notice. There is nothing to undo.
+    /// These pods were force-deleted. There is nothing to heal.
     KillPods { pods: Vec<String> },
     /// Each of these Deployments has a bad release, all for the same reason.
     FailingRelease { releases: Vec<Release> },
@@ -61,16 +61,16 @@ pub enum Disturbance {
     InterruptedMigration { migration: DatabaseMigration },
     /// Fields of an object have wrong values.
     Mistake { changed: Changed },
-    /// These workloads are of a release that takes the place of another. There is nothing to undo.
+    /// These workloads were upgraded to another release. There is nothing to heal.
     Upgrade { workloads: Vec<String> },
-    /// Commands of the document were run: what was there before them.
+    /// Documented commands were run; `before` is the state to restore.
     Commands { headings: Vec<String>, before: Before },
-    /// Pods look busy, and their autoscaler adds others.
+    /// Pods report high CPU usage, so their autoscaler adds replicas.
     LoadPods { scaled: Scaled, percent: u32 },
 }
 
 impl Disturbance {
-    /// The kind of fault, as ids of faults in records of runs have it: it does not change.
+    /// The kind of fault, as used in fault ids in run records. These strings are stable.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::HoldContainer { .. } => "hold-container",
@@ -95,10 +95,10 @@ impl Disturbance {
         }
     }
 
-    /// Undoes it. Undoing what is undone already, or was never done, changes nothing.
+    /// Heals the fault. Idempotent, and safe if the fault was never injected.
     ///
     /// # Errors
-    /// It could not be undone.
+    /// The fault could not be healed.
     pub async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
         match self {
             Self::HoldContainer { namespace, pod, container } => {
@@ -106,7 +106,7 @@ impl Disturbance {
             }
             Self::NodeOutage { nodes, .. } => {
                 let lifecycle = cluster.node_lifecycle()?;
-                // One that does not come back keeps no other away.
+                // A node that fails to come back must not block the others.
                 let all = join_all(nodes.iter().map(|node| lifecycle.bring_back(node))).await;
                 all.into_iter().collect()
             }
@@ -137,7 +137,9 @@ async fn remove_policy(cluster: &dyn Cluster, namespace: &str, policy: &str) -> 
     match api.delete(policy, &DeleteParams::default()).await {
         Ok(_) => Ok(()),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        Err(error) => Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", said(&error)))),
+        Err(error) => {
+            Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error))))
+        }
     }
 }
 

@@ -19,53 +19,54 @@ pub struct FaultContext {
     pub progress: Arc<dyn Progress>,
 }
 
-/// One fault. Its proofs look at the cluster, never at what the fault was told to do.
+/// One fault. Its proofs are based on the observed cluster state, never on the fault's parameters alone.
 #[async_trait]
 pub trait Fault: Send + Sync {
-    /// What another process needs to undo it.
+    /// The data that another process needs to heal the fault.
     fn disturbance(&self) -> Disturbance;
 
-    /// Whether it may be done: what is so already is somebody else's doing, and not ours to undo.
+    /// Checks that the fault may be injected. If its condition already exists, Gauntlet did not cause it and must not
+    /// revert it.
     ///
     /// # Errors
-    /// Why it may not; nothing was done.
+    /// The fault must not be injected; nothing was changed.
     async fn check(&self, _fault_context: &FaultContext) -> Result<(), Error> {
         Ok(())
     }
 
-    /// Does it. What the proofs compare with is taken down before.
+    /// Injects the fault, first recording the state that the proofs compare with.
     ///
     /// # Errors
-    /// It could not be done.
+    /// The fault could not be injected.
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error>;
 
-    /// Whether it took effect; waits for the effect to show.
+    /// Waits for proof that the fault took effect.
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof;
 
-    /// Whether it is gone; waits for that to show.
+    /// Waits for proof that the fault is healed.
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof;
 }
 
-/// Journals the fault, then injects it, then proves its effect. When injecting fails, it is undone at once.
+/// Journals the fault, injects it, then proves its effect. If injection fails, the fault is healed immediately.
 ///
 /// # Errors
-/// It could not be journalled or not be done.
+/// The fault could not be journalled or injected.
 pub async fn inject<F: Fault>(fault_context: &FaultContext, mut fault: F) -> Result<Injected<F>, Error> {
     let (id, effect) = begin(fault_context, &mut fault).await?;
     Ok(Injected { fault_context: fault_context.clone(), fault, id, effect })
 }
 
-/// Knows no type of faults, so that it is compiled once and not for each of them; the same holds for [`end`].
+/// Not generic, so that it is compiled once instead of once per fault type. The same applies to [`end`].
 fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<(u64, Proof), Error>> {
     let work = async move {
         let disturbance = fault.disturbance();
-        fault.check(fault_context).await.map_err(|trouble| trouble.doing(format!("cannot {disturbance}")))?;
+        fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot {disturbance}")))?;
         let id = fault_context.journal.begin(fault_context.cluster.id(), &disturbance)?;
-        if let Err(trouble) = fault.act(fault_context).await {
+        if let Err(error) = fault.act(fault_context).await {
             if disturbance.heal(fault_context.cluster.as_ref()).await.is_ok() {
                 fault_context.journal.healed(id)?;
             }
-            return Err(trouble.doing(format!("cannot {disturbance}")));
+            return Err(error.doing(format!("cannot {disturbance}")));
         }
         Ok((id, fault.took_effect(fault_context).await))
     };
@@ -101,28 +102,28 @@ impl<F: Fault> Injected<F> {
         &self.effect
     }
 
-    /// Undoes it and proves that it is gone.
+    /// Heals the fault and proves that it is healed.
     ///
     /// # Errors
-    /// It could not be undone.
+    /// The fault could not be healed.
     pub async fn heal(self) -> Result<Proof, Error> {
         end(&self.fault_context, &self.fault, self.id).await
     }
 }
 
-/// Undoes everything of one cluster that a journal has open; goes on whatever fails.
+/// Heals all of one cluster's open faults in the journal, continuing past errors.
 pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
     let open = match journal.still_open() {
         Ok(open) => open,
-        Err(trouble) => return vec![trouble],
+        Err(error) => return vec![error],
     };
     let mut errors = Vec::new();
     for open in open.into_iter().filter(|open| open.cluster == cluster.id()) {
-        let undone = match open.disturbance.heal(cluster).await {
+        let healed = match open.disturbance.heal(cluster).await {
             Ok(()) => journal.healed(open.id),
-            Err(trouble) => Err(trouble.doing(format!("cannot heal `{}`", open.disturbance))),
+            Err(error) => Err(error.doing(format!("cannot heal `{}`", open.disturbance))),
         };
-        errors.extend(undone.err());
+        errors.extend(healed.err());
     }
     errors
 }

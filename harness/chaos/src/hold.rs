@@ -18,7 +18,7 @@ pub struct HoldContainer {
     namespace: String,
     pod: String,
     container: String,
-    /// The container as it ran before.
+    /// The container's status before it was killed.
     victim: Option<ContainerStatus>,
 }
 
@@ -40,21 +40,21 @@ impl HoldContainer {
         fault_context.cluster.containers()?.is_paused(&self.namespace, &self.pod, &self.container).await
     }
 
-    /// Whether the container that shows as running in the victim's place is paused. `None` where there is none.
+    /// Whether the victim's running replacement is paused. `None` if there is no replacement.
     async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, String> {
         let victim = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
         if !now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id) {
             return Ok(None);
         }
-        self.is_paused(fault_context).await.map(Some).map_err(|trouble| trouble.message)
+        self.is_paused(fault_context).await.map(Some).map_err(|error| error.message)
     }
 
     fn victim(&self) -> Result<&ContainerStatus, String> {
-        self.victim.as_ref().ok_or_else(|| "the container did not run before it was to be killed".to_owned())
+        self.victim.as_ref().ok_or_else(|| "the container was not running before the kill".to_owned())
     }
 
-    /// Waits until the container's status, beside that of the victim, is as `condition` wants it.
+    /// Waits until `condition` holds for the victim's status and the container's current status.
     async fn shows<T: Send>(
         &self,
         fault_context: &FaultContext,
@@ -66,14 +66,14 @@ impl HoldContainer {
         let seen = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), |snapshot| {
             condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
         });
-        seen.await.map_err(|trouble| trouble.message)
+        seen.await.map_err(|error| error.message)
     }
 
     async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, String> {
         self.shows(fault_context, "be dead", death_of).await?;
         let paused = self.is_successor_paused(fault_context).await?;
         if paused == Some(false) {
-            return Err("another one runs in its place".to_owned());
+            return Err("a replacement container is running".to_owned());
         }
         Ok(Observed::ContainerKilled { container: self.container.clone(), is_successor_paused: paused.is_some() })
     }
@@ -112,20 +112,20 @@ impl Fault for HoldContainer {
     }
 }
 
-/// The very container that ran is dead by SIGKILL. What shows as running in its place must stand still.
+/// Checks that the victim itself was killed by SIGKILL. The caller checks that any running replacement is paused.
 fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), String> {
     let state = now.state.clone().unwrap_or_default();
     if state.running.is_some() && now.container_id == victim.container_id {
         return Err("it still runs".to_owned());
     }
     let last = now.last_state.clone().unwrap_or_default();
-    let end = state.terminated.or(last.terminated).ok_or("it does not run, but no end of it is on record")?;
+    let end = state.terminated.or(last.terminated).ok_or("it is not running, but has no terminated state")?;
     if end.container_id != victim.container_id {
-        return Err("the end on record is that of an earlier container".to_owned());
+        return Err("the terminated state belongs to an earlier container".to_owned());
     }
     match end.exit_code {
         137 => Ok(()),
-        code => Err(format!("it ended with exit code {code}, not by SIGKILL")),
+        code => Err(format!("it exited with code {code}, not by SIGKILL")),
     }
 }
 
@@ -133,7 +133,7 @@ fn is_running(status: &ContainerStatus) -> bool {
     status.state.as_ref().is_some_and(|state| state.running.is_some())
 }
 
-/// How often it has been restarted, once another container than the victim runs.
+/// The restart count, once a container other than the victim is running.
 fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, String> {
     if !is_running(now) {
         return Err("it does not run".to_owned());
@@ -163,14 +163,14 @@ mod tests {
         json!({"terminated": {"exitCode": code, "containerID": id}})
     }
 
-    /// Another one shows as running, and the last end on record is this.
+    /// A replacement is running, and the last terminated state has this id and exit code.
     fn replaced(id: &str, code: i32) -> ContainerStatus {
         let last = serde_json::from_value(ended(id, code)).unwrap();
         ContainerStatus { last_state: Some(last), ..status("b", running()) }
     }
 
     #[test]
-    fn only_the_death_of_the_very_container_by_sigkill_counts() {
+    fn only_sigkill_of_the_original_container_counts() {
         let victim = status("a", running());
         for (now, effective) in [
             (status("a", ended("a", 137)), true),
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_new_container_that_runs_is_a_return() {
+    fn only_a_new_running_container_counts_as_healed() {
         let victim = status("a", running());
         assert!(return_of(&victim, &status("b", running())).is_ok());
         assert_eq!(return_of(&victim, &status("a", running())), Err("it never stopped".to_owned()));

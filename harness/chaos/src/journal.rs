@@ -1,4 +1,4 @@
-//! What was about to be done to which cluster, on disk before it is done, so that another process can undo it.
+//! The fault journal: records each fault and its cluster on disk before injection, so that another process can heal it.
 
 use crate::disturbance::Disturbance;
 use gauntlet_core::Error;
@@ -38,22 +38,22 @@ struct State {
 }
 
 impl Journal {
-    /// Starts an empty journal, or goes on with one.
+    /// Creates a journal, or opens an existing one for appending.
     ///
     /// # Errors
     /// The file cannot be opened or is damaged.
     pub fn open(path: &Path) -> Result<Self, Error> {
         let doing = || format!("cannot open the fault journal {}", path.display());
         let next = read(path)?.iter().map(Entry::id).max().map_or(1, |id| id + 1);
-        // Jobs are in it as they were, also with passwords that their manifests have in plain text.
+        // Mode 0600: the journal holds whole Jobs, including any plain-text passwords in their manifests.
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path).with_context(doing)?;
         Ok(Self { path: path.to_owned(), state: Mutex::new(State { file, next }) })
     }
 
-    /// Records what is about to be done; it is on disk when this returns.
+    /// Records a fault before injection. The entry is on disk when this returns.
     ///
     /// # Errors
-    /// It could not be recorded, so it must not be done.
+    /// The entry could not be written, so the fault must not be injected.
     pub fn begin(&self, cluster: &str, disturbance: &Disturbance) -> Result<u64, Error> {
         let mut state = self.lock();
         let id = state.next;
@@ -65,15 +65,15 @@ impl Journal {
         Ok(id)
     }
 
-    /// Records that it was healed.
+    /// Records that the fault was healed.
     ///
     /// # Errors
-    /// It could not be recorded; healing it again does no harm.
+    /// The entry could not be written. Healing the fault again is safe.
     pub fn healed(&self, id: u64) -> Result<(), Error> {
         self.write(&mut self.lock(), &Entry::Healed { id })
     }
 
-    /// What was begun and not healed, the latest first: the order in which to undo it.
+    /// The faults that are not yet healed, latest first, which is the order in which to heal them.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -112,7 +112,7 @@ impl Entry {
     }
 }
 
-/// All whole lines; a last line that was cut off by a crash was never acted upon.
+/// Reads all complete lines. A last line truncated by a crash was never acted on.
 fn read(path: &Path) -> Result<Vec<Entry>, Error> {
     let text = match std::fs::read_to_string(path) {
         Ok(text) => text,
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_healed_is_found_by_another_process_latest_first() {
+    fn open_faults_are_listed_latest_first_after_reopening() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("journal.jsonl");
         let journal = Journal::open(&path).unwrap();
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_else_can_read_a_journal() {
+    fn journal_is_readable_only_by_its_owner() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("journal.jsonl");
         let _journal = Journal::open(&path).unwrap();

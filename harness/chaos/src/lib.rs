@@ -1,13 +1,13 @@
-//! Disturbances, each with its proof and its undo.
+//! Faults: how each is injected, proven and healed.
 //!
-//! - [`disturbance`]: what may be done to a cluster, as data that another process can undo
-//! - [`journal`]: what was about to be done, on disk before it is done
+//! - [`disturbance`]: serializable descriptions of faults, which another process can heal
+//! - [`journal`]: the fault journal, written before injection
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
-//!   [`mistake`], [`upgrade`], [`load`], [`database_migration`]: the faults there are
-//! - [`commands`]: what commands of a document may change
-//! - [`rollout_history`]: what Deployments can go back to
-//! - `paths`, `dialling`: connections that faults show themselves on
+//!   [`mistake`], [`upgrade`], [`load`], [`database_migration`]: the faults
+//! - [`commands`]: the state that documented commands may change
+//! - [`rollout_history`]: the revisions that Deployments can roll back to
+//! - `paths`, `dialling`: the connections used to prove network faults
 
 pub mod api_outage;
 pub mod commands;

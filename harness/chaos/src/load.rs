@@ -1,9 +1,9 @@
-//! Lets the pods of a workload look busy, until its autoscaler has seen it; healed, the workload has its replicas again.
+//! Simulates CPU load on a workload's pods until its autoscaler observes it. Healing restores the replica count.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use gauntlet_cluster::access::{Access, said};
+use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -17,13 +17,13 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Metrics are measured every 15 s, and autoscalers look every 15 s; a busy machine takes longer.
+/// Metrics are collected every 15 s and autoscalers sync every 15 s; a busy machine takes longer.
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
-/// Dozens of pods may have to end, each within its grace period.
+/// Dozens of pods may have to terminate, each within its grace period.
 const GONE_WITHIN: Duration = Duration::from_secs(180);
 
-/// What is scaled, and how it was before.
+/// The scaled workload and its original replica count.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Scaled {
@@ -31,7 +31,7 @@ pub struct Scaled {
     /// `Deployment` or `StatefulSet`.
     pub kind: String,
     pub name: String,
-    /// Those of its pods.
+    /// The labels of the workload's pods.
     pub labels: BTreeMap<String, String>,
     pub replicas: i32,
 }
@@ -41,22 +41,22 @@ impl Scaled {
         format!("{}/{}", self.namespace, self.name)
     }
 
-    /// Takes the load away, and leaves the pods that came for it to their autoscaler.
+    /// Removes the load and leaves scaling down to the autoscaler.
     ///
     /// # Errors
-    /// The cluster does not answer.
+    /// The cluster does not respond.
     pub async fn unload(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
-    /// Takes the load away, and the pods that came for it. An autoscaler would wait for minutes before it does.
+    /// Removes the load and scales back down. An autoscaler would wait for minutes first.
     pub(crate) async fn restore(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         self.unload(cluster).await?;
         let scaled = self.scale(cluster.access()).await;
         match scaled {
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
             scaled => scaled.map_err(|error| {
-                Error::harness(format!("cannot scale {} to {}: {}", self.name, self.replicas, said(&error)))
+                Error::harness(format!("cannot scale {} to {}: {}", self.name, self.replicas, error_message(&error)))
             }),
         }
     }
@@ -77,7 +77,7 @@ impl Scaled {
 pub struct LoadPods {
     scaled: Scaled,
     autoscaler: String,
-    /// Percent of the CPU that the pods ask for.
+    /// Percent of the pods' CPU request.
     percent: u32,
 }
 
@@ -88,16 +88,16 @@ impl LoadPods {
         Self { scaled, autoscaler: autoscaler.into(), percent }
     }
 
-    /// What the autoscaler has seen last, in percent.
+    /// The CPU utilization last observed by the autoscaler, in percent.
     async fn seen(&self, access: &Access) -> Result<i32, String> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
-        let autoscaler = api.get(&self.autoscaler).await.map_err(|error| said(&error))?;
+        let autoscaler = api.get(&self.autoscaler).await.map_err(|error| error_message(&error))?;
         let metrics = autoscaler.status.and_then(|status| status.current_metrics).unwrap_or_default();
-        metrics.iter().find_map(cpu_percent).ok_or_else(|| "it knows nothing of the CPU that pods use".to_owned())
+        metrics.iter().find_map(cpu_percent).ok_or_else(|| "it has no CPU metrics for the pods".to_owned())
     }
 }
 
-/// The use of CPU in percent of the request, where the metric is that.
+/// CPU utilization in percent of the request, if this is a CPU metric.
 fn cpu_percent(metric: &MetricStatus) -> Option<i32> {
     let resource = metric.resource.as_ref().filter(|resource| resource.name == "cpu")?;
     resource.current.average_utilization
@@ -116,7 +116,7 @@ impl Fault for LoadPods {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let what = format!("{} to see the load", self.autoscaler);
-        // Pods that have just come show none yet.
+        // Newly started pods report no load yet.
         let enough = i32::try_from(self.percent / 4).unwrap_or(i32::MAX);
         let look = async || match self.seen(fault_context.cluster.access()).await {
             Ok(percent) if percent >= enough => Ok(percent),

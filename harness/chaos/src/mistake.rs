@@ -1,7 +1,7 @@
-//! Changes fields of one object, as a mistake in its manifest would, and gives them back the values that they had.
+//! Changes fields of one object to simulate a mistake in its manifest. Healing restores the original values.
 //!
-//! - `patch`: what a strategic merge patch does, and what takes it back
-//! - `secret`: mistakes in Secrets, of which the journal must not have the values
+//! - `patch`: applying and reverting strategic merge patches
+//! - `secret`: mistakes in Secrets, whose values must stay out of the journal
 
 mod patch;
 mod secret;
@@ -9,7 +9,7 @@ mod secret;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
-use gauntlet_cluster::access::{Access, said};
+use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::{apply, jobs};
 use gauntlet_core::contract::troubleshooting::{Cause, CauseKind};
 use gauntlet_core::{Error, Observed, Proof};
@@ -30,13 +30,13 @@ pub struct Changed {
     pub kind: CauseKind,
     pub namespace: String,
     pub name: String,
-    /// The strategic merge patch that takes the mistake back; of a Job the whole Job, as it was before it ran. Nothing of a Secret, which
-    /// keeps its values itself.
+    /// The strategic merge patch that reverts the mistake. For a Job, the whole Job as it was before it ran. Null for a
+    /// Secret, which stores its original values itself.
     pub before: Value,
-    /// Objects that came with the mistake and go with it.
+    /// Objects that are created with the mistake and deleted when it is healed.
     #[serde(default)]
     pub created: Vec<Value>,
-    /// What starts again to notice the mistake, and once more to notice its end.
+    /// The workload that is restarted to pick up the mistake, and again to pick up the correction.
     #[serde(default)]
     pub restarts: Option<Restarted>,
 }
@@ -48,7 +48,7 @@ pub struct Restarted {
     /// `Deployment`, `DaemonSet` or `Job`.
     pub kind: String,
     pub name: String,
-    /// The whole Job, as it was before it ran: it is made anew. [`Mistake::new`] sees to it.
+    /// The whole Job as it was before it ran, for recreating it. Set by [`Mistake::new`].
     #[serde(default)]
     pub job: Option<Box<Value>>,
 }
@@ -60,25 +60,25 @@ impl Restarted {
 }
 
 impl Changed {
-    /// Gives the fields their values. Of an object that is gone nothing is left to correct.
+    /// Restores the original field values. A deleted object is skipped.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn correct(&self, access: &Access) -> Result<(), Error> {
         if self.kind == CauseKind::Job {
             jobs::put_back(access, &self.namespace, &self.name, self.before.clone()).await?;
         } else {
-            match self.take_back(access).await {
+            match self.revert(access).await {
                 Err(kube::Error::Api(status)) if status.code == 404 => {}
                 corrected => corrected.map_err(|error| self.error("correct", &error))?,
             }
         }
         apply::delete(access, &self.created).await?;
-        // What is gone has nothing to notice.
+        // A deleted workload needs no restart.
         self.restart(access).await.map(drop)
     }
 
-    /// Pods of a Job are replaced by running it anew. Returns whether there is such a workload.
+    /// Restarts the workload; a Job is recreated. Returns whether the workload exists.
     async fn restart(&self, access: &Access) -> Result<bool, Error> {
         let Some(Restarted { kind, name, job }) = &self.restarts else { return Ok(true) };
         let (client, namespace) = (access.client.clone(), &self.namespace);
@@ -94,11 +94,13 @@ impl Changed {
         match restarted {
             Ok(()) => Ok(true),
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-            Err(error) => Err(Error::harness(format!("cannot restart {kind} {namespace}/{name}: {}", said(&error)))),
+            Err(error) => {
+                Err(Error::harness(format!("cannot restart {kind} {namespace}/{name}: {}", error_message(&error))))
+            }
         }
     }
 
-    async fn take_back(&self, access: &Access) -> Result<(), kube::Error> {
+    async fn revert(&self, access: &Access) -> Result<(), kube::Error> {
         if self.kind == CauseKind::Secret {
             let data = secret::with_values_back(&self.read(access).await?["data"]);
             return self.patch(access, &json!({"data": data})).await;
@@ -114,7 +116,7 @@ impl Changed {
         self.api(access).get(&self.name).await.map(|object| json!(object))
     }
 
-    /// What the object has now where `patch` has something.
+    /// The object's current values of the fields that `patch` sets.
     async fn values(&self, access: &Access, patch: &Value) -> Result<Value, Error> {
         let object = self.read(access).await.map_err(|error| self.error("read", &error))?;
         Ok(values(patch, &object))
@@ -138,37 +140,37 @@ impl Changed {
 
     fn error(&self, doing: &str, error: &kube::Error) -> Error {
         let Self { kind, namespace, name, .. } = self;
-        Error::harness(format!("cannot {doing} {} {namespace}/{name}: {}", kind.as_str(), said(error)))
+        Error::harness(format!("cannot {doing} {} {namespace}/{name}: {}", kind.as_str(), error_message(error)))
     }
 }
 
 /// A mistake in an object.
 pub struct Mistake {
     run: String,
-    /// Where something is wrong, and what.
+    /// The wrong fields and their values.
     wrong: Value,
-    /// What the API is told.
+    /// The patch sent to the API server.
     patch: Value,
-    /// What the object had there.
+    /// The original values of those fields.
     before: Value,
     changed: Changed,
 }
 
 impl Mistake {
-    /// The mistake that a contract describes, with what the object has now in its place; and what has to start to notice it. Objects that
-    /// come with it are labelled with the run.
+    /// Builds the mistake that a contract describes and records the object's current values. `restarts` is the workload
+    /// that must restart to pick it up. Objects created with the mistake get the run label.
     ///
     /// # Errors
-    /// The object cannot be read, or lacks what is to be wrong.
+    /// The object cannot be read, or lacks a field that the mistake changes.
     pub async fn new(access: &Access, run: &str, cause: &Cause, restarts: Option<Restarted>) -> Result<Self, Error> {
         let (namespace, name) = (cause.namespace.value.clone(), cause.name.value.clone());
         let mut created = cause.creates.clone();
-        // Whoever heals this deletes none of the same name that is somebody else's.
+        // The label keeps healing from deleting another owner's object of the same name.
         created.iter_mut().for_each(|object| apply::label(object, run));
         let mut changed = Changed { kind: cause.kind, namespace, name, before: Value::Null, created, restarts };
         let object = changed.read(access).await.map_err(|error| changed.error("read", &error))?;
         if let Some(restarted) = changed.restarts.as_mut().filter(|it| it.kind == "Job") {
-            // Whoever heals this may come when it was deleted and not made anew yet.
+            // Healing may run after the Job was deleted and before it was recreated.
             restarted.job = jobs::rerunnable(access, &changed.namespace, &restarted.name).await?.map(Box::new);
         }
         let wrong = cause.patch();
@@ -205,7 +207,7 @@ impl Fault for Mistake {
         }
         match changed.restart(access).await? {
             true => Ok(()),
-            false => Err(Error::harness("the workload that is to notice it is not there")),
+            false => Err(Error::harness("the workload to restart does not exist")),
         }
     }
 

@@ -1,8 +1,8 @@
-//! Takes nodes out of service until healed: without power, standing still, or off their network.
+//! Takes nodes out of service until healed: powered off, frozen, or disconnected from the network.
 //!
-//! The proof has two halves, since either alone could be something else: the nodes' leases are not renewed although they were
-//! due, and their pods, which answered before, are silent. Neither can be told from what a node says of itself, for it
-//! says nothing. A node is back when its pods are as the outage leaves them, and those that the API has given up are silent.
+//! The proof has two parts, since either alone could have another cause: the nodes' leases are overdue, and their pods,
+//! which responded before, time out. The node's own status cannot be used, since it reports nothing. A node is back
+//! when its pods are in the state expected after the outage, and pods that the API has removed no longer respond.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -25,18 +25,18 @@ use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a node that is back may take to say so and to have its pods running.
+/// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
 /// How a node goes out of service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outage {
-    /// As by a power cut: what ran is dead, what only memory held is lost. Coming back it starts as a machine does.
+    /// Like a power cut: processes die and memory is lost. The node boots when healed.
     Stop,
-    /// It stands still and loses nothing. Coming back it goes on where it stood.
+    /// The node is paused and loses nothing. It resumes when healed.
     Freeze,
-    /// It runs on, and nobody hears of it. Coming back it has lost nothing either.
+    /// The node keeps running but is unreachable. It loses nothing.
     Disconnect,
 }
 
@@ -48,13 +48,13 @@ pub struct NodeOutage {
     before: Option<Before>,
 }
 
-/// The nodes as they were when all was well.
+/// The state of the nodes before the outage.
 struct Before {
-    /// Of each node, in their order.
+    /// One per node, in the same order.
     heartbeats: Vec<Heartbeat>,
     /// Connections to their pods that were answered.
     paths: Vec<Path>,
-    /// Where these led to, in their order.
+    /// The destination address of each path, in the same order.
     addresses: Vec<Option<IpAddr>>,
     /// Containers that ran in their pods: by pod, the uid of the pod and the containers' ids.
     containers: Containers,
@@ -99,7 +99,7 @@ impl NodeOutage {
         try_join_all(self.nodes.iter().map(|node| nodes::heartbeat(access, node))).await
     }
 
-    /// Those of the nodes that have given a sign of life since, with its time.
+    /// The nodes that renewed their lease between `last` and `now`, with the renewal time.
     fn renewed<'a>(&'a self, last: &[Heartbeat], now: &'a [Heartbeat]) -> Vec<(&'a str, &'a str)> {
         let all = self.nodes.iter().zip(last.iter().zip(now));
         all.filter(|(_, (last, now))| last.renewed != now.renewed)
@@ -109,11 +109,11 @@ impl NodeOutage {
 
     async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, String> {
         let connections = connections(&before.paths)?;
-        let read = async || self.heartbeats(fault_context).await.map_err(|trouble| trouble.message);
-        // A renewal that was on its way when the node went out does not count against it.
+        let read = async || self.heartbeats(fault_context).await.map_err(|error| error.message);
+        // A renewal that was in flight when the outage began does not count.
         let last = read().await?;
         dialling::silent(fault_context, &before.paths).await?;
-        // Twice the time in which a node that is well renews it at the latest.
+        // Twice the longest renewal interval of a healthy node.
         let silence = before.heartbeats.iter().map(|heartbeat| heartbeat.due_every * 2).max().unwrap_or_default();
         tokio::time::sleep(silence).await;
         let now = read().await?;
@@ -136,8 +136,8 @@ impl NodeOutage {
             }
             Err(late) => {
                 let (why, now) = (late.last_seen, containers(&fault_context.view.snapshot(), &self.nodes));
-                // What does not run again although others on the node do is for the scenario to judge.
-                match self.outage == Outage::Stop && some_run_anew(&before.containers, &now) {
+                // If some containers on the node restart and others do not, the scenario judges that.
+                match self.outage == Outage::Stop && any_restarted(&before.containers, &now) {
                     true => Ok(Observed::NodesStartContainers { nodes: self.nodes.clone(), last_seen: why }),
                     false => Err(format!("{names} is not back: {why}")),
                 }
@@ -145,9 +145,9 @@ impl NodeOutage {
         }
     }
 
-    /// Whether the nodes are ready and show what the outage did to the pods that stayed there.
+    /// Checks that the nodes are ready and that their remaining pods show the outage's expected effect.
     async fn returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
-        let now = self.heartbeats(fault_context).await.map_err(|trouble| trouble.message)?;
+        let now = self.heartbeats(fault_context).await.map_err(|error| error.message)?;
         if self.renewed(&before.heartbeats, &now).len() < self.nodes.len() {
             return Err("its lease is not renewed".to_owned());
         }
@@ -159,12 +159,12 @@ impl NodeOutage {
         let given_up = given_up(&snapshot, before);
         let seen = dialling::dial_all(fault_context, &given_up, dialling::SILENT_FOR).await;
         match given_up.iter().zip(seen).find(|(_, seen)| matches!(seen, Ok(Dialled::Open))) {
-            Some((path, _)) => Err(format!("{path} is answered by a pod that the API does not know any more")),
+            Some((path, _)) => Err(format!("{path} is answered by a pod that no longer exists in the API")),
             None => Ok(shown),
         }
     }
 
-    /// The connections whose pods are those that were there before.
+    /// The paths whose target pods still exist with the same uid.
     fn left(&self, snapshot: &Snapshot, before: &Before) -> Vec<Path> {
         let now = containers(snapshot, &self.nodes);
         let stayed = |path: &&Path| match &path.to {
@@ -198,19 +198,19 @@ impl Fault for NodeOutage {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_out(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing("nobody looked at the node before".to_owned()),
+            None => Proof::Missing("the node's state was not recorded before the fault".to_owned()),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_back(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing("nobody looked at the node before".to_owned()),
+            None => Proof::Missing("the node's state was not recorded before the fault".to_owned()),
         }
     }
 }
 
-/// What pods of all other nodes send to these and their pods.
+/// A fault on the traffic from the pods of all other nodes to these nodes and their pods.
 pub(crate) fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
@@ -222,7 +222,7 @@ pub(crate) fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect)
     }
 }
 
-/// The connections to pods that are gone, as they led there; where nobody else has the address.
+/// The paths to deleted pods, by their former addresses, unless another pod has reused the address.
 fn given_up(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
     let is_taken = |address: &IpAddr| {
         let of_pod = |pod: &Pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok();
@@ -234,7 +234,7 @@ fn given_up(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
         .collect()
 }
 
-/// The containers that run in the pods of these nodes. Pods that are to end do not count.
+/// The running containers in the pods of these nodes, excluding terminating pods.
 fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
     let mut all = Containers::new();
     for pod in &snapshot.pods {
@@ -250,8 +250,8 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
     all
 }
 
-/// What became of the containers of pods that are still there: all ran anew after a stop. Otherwise some run on; programs may have
-/// ended over what they missed, and probes may have ended others.
+/// Checks the containers of the remaining pods. After a stop, all must have restarted. Otherwise at least one must
+/// still run: others may have exited because of the outage, or been restarted by probes.
 fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeContainers, String> {
     let (mut stayed, mut run_on) = (0, 0);
     for (pod, (uid, ids)) in before {
@@ -261,20 +261,20 @@ fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeCo
         let same = ids.iter().filter(|id| ids_now.contains(id)).count();
         run_on += same;
         match outage {
-            Outage::Stop if same > 0 => return Err(format!("a container of {name} runs that was to be dead")),
+            Outage::Stop if same > 0 => return Err(format!("a container of {name} survived the node stop")),
             Outage::Stop if ids_now.len() < ids.len() => return Err(format!("{name} does not run again yet")),
             _ => {}
         }
     }
     let gone = before.iter().filter(|(pod, (uid, _))| now.get(*pod).is_none_or(|(now, _)| now != uid)).count();
     if outage != Outage::Stop && stayed > 0 && run_on == 0 {
-        return Err("no container runs on".to_owned());
+        return Err("no container kept running".to_owned());
     }
     Ok(NodeContainers { before: stayed, kept: run_on, pods_gone: gone })
 }
 
-/// Whether a pod that stayed has containers that did not run before: only a node that works again can say so.
-fn some_run_anew(before: &Containers, now: &Containers) -> bool {
+/// Whether a remaining pod has new containers, which only a working node can report.
+fn any_restarted(before: &Containers, now: &Containers) -> bool {
     before.iter().any(|(pod, (uid, ids))| {
         let stayed = now.get(pod).filter(|(now, _)| now == uid);
         stayed.is_some_and(|(_, now)| now.iter().any(|id| !ids.contains(id)))
@@ -306,7 +306,7 @@ mod tests {
             (Outage::Freeze, pods(&[("a", "1", &["x2", "y2"])]), false),
             (Outage::Disconnect, pods(&[("a", "1", &["x", "y"])]), true),
             (Outage::Disconnect, pods(&[("a", "1", &["x2", "y2"])]), false),
-            // Another pod of the same name tells nothing.
+            // A new pod with the same name proves nothing.
             (Outage::Freeze, pods(&[("a", "2", &["z"])]), true),
         ] {
             assert_eq!(judge(outage, &before, &now).is_ok(), shown, "{outage:?} {now:?}");
@@ -322,7 +322,7 @@ mod tests {
             (pods(&[("a", "1", &["x"])]), false),
             (pods(&[("a", "3", &["z"])]), false),
         ] {
-            assert_eq!(some_run_anew(&before, &now), expected, "{now:?}");
+            assert_eq!(any_restarted(&before, &now), expected, "{now:?}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Connections between the parties of a fault, to see it by.
+//! The connections between a fault's parties that are used to prove the fault.
 
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
 use gauntlet_cluster::traffic::{Party, TrafficFault};
@@ -10,16 +10,16 @@ use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// Of a node's pods, this many at most are connected from.
+/// The maximum number of source pods per node.
 const SOURCES: usize = 2;
 
-/// And this many are connected to: policies may shut some of them.
+/// The maximum number of target pods per node; policies may block some of them.
 const TARGETS: usize = 8;
 
-/// A port on which hardly anybody listens (RFC 863).
+/// The discard port (RFC 863), which is almost always closed.
 const DISCARD: u16 = 9;
 
-/// A connection from a pod to a port of somebody.
+/// A connection from a pod to a port of a target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Path {
     pub namespace: String,
@@ -50,17 +50,17 @@ impl fmt::Display for Target {
     }
 }
 
-/// Paths that were answered before a fault, as its proof has them.
+/// Summarizes, for a proof, the paths that responded before the fault.
 ///
 /// # Errors
-/// There are none, so that they can show nothing.
+/// There are no such paths, so nothing can be proven.
 pub(crate) fn connections(paths: &[Path]) -> Result<Connections, String> {
     let first = paths.first().ok_or("no connection was answered before the fault, so silence shows nothing")?;
     let (from, to) = (format!("{}/{}", first.namespace, first.pod), first.to.to_string());
     Ok(Connections { paths: paths.len(), from, to, port: first.port })
 }
 
-/// Connections that the fault is to disturb: from every pod of one side to everybody on the other.
+/// The connections that the fault should disturb: from every pod on one side to every target on the other.
 pub(crate) fn paths(snapshot: &Snapshot, fault: &TrafficFault) -> Vec<Path> {
     let mut all = one_way(snapshot, &fault.from, &fault.to, &fault.ports);
     if fault.both_ways {
@@ -86,8 +86,8 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
     sources.iter().flat_map(from_source).collect()
 }
 
-/// The pods that connections are made from. Where nodes are meant and clients of ours are on them, only these: they are let in
-/// where the deployment's own pods are not.
+/// The source pods. If the parties are nodes that run Gauntlet's clients, only those clients: policies admit them where
+/// they block the system's own pods.
 fn sources(snapshot: &Snapshot, from: &[Party]) -> Vec<Arc<Pod>> {
     let all = || from.iter().flat_map(|party| pods(snapshot, party, SOURCES));
     let clients: Vec<Arc<Pod>> = all().filter(|pod| is_client(pod)).collect();
@@ -99,7 +99,7 @@ fn is_client(pod: &Pod) -> bool {
     pod.labels().get(AGENT_LABEL).is_some_and(|agent| agent == CLIENT)
 }
 
-/// The pods that a party has for connections: of a node, so many at most.
+/// A party's running pods on the pod network; for a node, up to `at_most`.
 fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     let on_network = |pod: &&Arc<Pod>| {
         let spec = pod.spec.as_ref();
@@ -135,14 +135,14 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
     }
     let target = |pod: Arc<Pod>| {
         let to = Target::Pod { namespace: pod.namespace().unwrap_or_default(), name: pod.name_any() };
-        // A pod that is there refuses connections where nobody listens, which is an answer too.
+        // A running pod refuses connections to a closed port, which also counts as a response.
         let closed = matches!(party, Party::Node(_)).then_some(DISCARD);
         Some((to, port_of(&pod, ports).or(closed)?))
     };
     pods(snapshot, party, TARGETS).into_iter().filter_map(target).collect()
 }
 
-/// A TCP port of a pod: one of those wanted, if any are, that it declares before one that it does not.
+/// A TCP port of the pod. If `wanted` is not empty, one of those, preferring a port that the pod declares.
 fn port_of(pod: &Pod, wanted: &[u16]) -> Option<u16> {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     let declared = containers.flat_map(|container| container.ports.iter().flatten());
@@ -154,7 +154,7 @@ fn port_of(pod: &Pod, wanted: &[u16]) -> Option<u16> {
     }
 }
 
-/// Where a target is now.
+/// The target's current address.
 pub(crate) fn address(snapshot: &Snapshot, target: &Target) -> Option<IpAddr> {
     match target {
         Target::Address(address) => Some(*address),
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn connections_are_tried_where_the_fault_is_to_be_felt() {
+    fn paths_cover_the_parties_of_the_fault() {
         let pod = |name: &str| Party::pod("ns", name);
         let node = |name: &str| Party::Node(name.into());
         let ab = "ns/a to ns/b port 4222".to_owned();
@@ -202,7 +202,7 @@ mod tests {
         assert_eq!(texts(pod("a"), pod("b"), true, &[]), [ab.clone(), "ns/b to ns/a port 4222".to_owned()]);
         assert_eq!(texts(pod("a"), pod("b"), false, &[6222]), ["ns/a to ns/b port 6222"]);
         assert_eq!(texts(pod("a"), pod("b"), false, &[99]), ["ns/a to ns/b port 99"]);
-        // Nobody can be called who has no port; it can call.
+        // A pod without ports can be a source but not a target.
         assert_eq!(texts(pod("client"), pod("b"), true, &[]), ["ns/client to ns/b port 4222"]);
         assert_eq!(texts(node("n1"), node("n2"), false, &[]), [ab, "ns/client to ns/b port 4222".to_owned()]);
         let to_n1 = ["ns/b to ns/a port 4222", "ns/b to ns/client port 9"];
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn our_own_clients_speak_for_nodes_where_there_are_any() {
+    fn harness_clients_are_preferred_as_sources_for_nodes() {
         let mut client = (*pod("own", "n1", &[7070])).clone();
         client.labels_mut().insert(AGENT_LABEL.to_owned(), CLIENT.to_owned());
         let pods = vec![pod("a", "n1", &[80]), pod("b", "n2", &[80]), pod("c", "n3", &[80]), Arc::new(client)];

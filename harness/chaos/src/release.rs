@@ -1,14 +1,14 @@
-//! Rolls out bad releases of Deployments: two that cannot start, and one that starts and has to be taken back all the same.
+//! Rolls out bad releases of Deployments: two that cannot start, and one that starts but must still be rolled back.
 //!
-//! [`Release::roll_back`] takes one back as people do. What heals the fault gives the changed fields their values, whatever the Deployment
-//! has kept of its history.
+//! [`Release::roll_back`] rolls back like `kubectl rollout undo`. Healing restores the changed fields directly,
+//! independent of the Deployment's revision history.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::rollout_history;
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_cluster::access::{Access, said};
+use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -22,19 +22,20 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long controllers may take to make pods of the release, and nodes to try them; and the same for taking it back.
+/// Timeout for controllers to create the release's pods and for nodes to try to start them. Also applies to the
+/// rollback.
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
-/// The same where pods start, one after the other.
+/// Timeout for a rollout whose pods do start, one after the other.
 const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(300);
 
 /// A program that no image has.
 const PROGRAM: &str = "/gauntlet-release-without-a-program";
 
-/// A ConfigMap that is not there.
+/// A ConfigMap that does not exist.
 const SETTINGS: &str = "gauntlet-release-without-settings";
 
-/// The variable by which releases differ that run the same program.
+/// The environment variable that distinguishes releases of the same program.
 const VARIABLE: &str = "GAUNTLET_RELEASE";
 
 /// What is wrong with a release.
@@ -46,15 +47,15 @@ pub enum Defect {
     Program,
     /// It takes a setting from a ConfigMap that does not exist.
     Settings,
-    /// Something that shows only once its pods have taken over: it starts.
+    /// It starts; the defect shows only after its pods have taken over.
     Unnoticed,
 }
 
 impl Defect {
-    /// All of them, the most telling first.
+    /// All defects, the most informative first.
     pub const ALL: [Self; 3] = [Self::Program, Self::Settings, Self::Unnoticed];
 
-    /// How long a rollout of it, or back from it, may take to show.
+    /// Timeout for a rollout or rollback of a release with this defect.
     fn shows_within(self) -> Duration {
         if self == Self::Unnoticed { ROLLED_OUT_WITHIN } else { SHOWS_WITHIN }
     }
@@ -67,7 +68,7 @@ pub struct Release {
     pub namespace: String,
     pub deployment: String,
     pub container: String,
-    /// What the container ran before; nothing where its image decides.
+    /// The container's original command; `None` if it uses the image's entrypoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Vec<String>>,
     #[serde(default)]
@@ -75,7 +76,7 @@ pub struct Release {
 }
 
 impl Release {
-    /// A release of a Deployment as it is now; nothing for one without containers.
+    /// A release based on the Deployment's current spec; `None` if it has no containers.
     pub fn of(deployment: &Deployment, defect: Defect) -> Option<Self> {
         let container = deployment.spec.as_ref()?.template.spec.as_ref()?.containers.first()?;
         Some(Self {
@@ -87,18 +88,18 @@ impl Release {
         })
     }
 
-    /// Takes it back as `kubectl rollout undo` does. Returns why that is not possible, where it is not.
+    /// Rolls back like `kubectl rollout undo`. Returns a finding if a rollback is not possible.
     ///
     /// # Errors
-    /// The API does not answer, or refuses.
+    /// An API request failed.
     pub async fn roll_back(&self, access: &Access) -> Result<Option<Finding>, Error> {
         rollout_history::roll_back(access, &self.namespace, &self.deployment).await
     }
 
-    /// Gives what it has changed the values from before. Nothing changes where it was rolled back, or where the Deployment is gone.
+    /// Restores the changed fields. Does nothing if the Deployment was rolled back or deleted.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn restore(&self, access: &Access) -> Result<(), Error> {
         let before = match self.defect {
             Defect::Program => json!({"command": self.command}),
@@ -106,7 +107,7 @@ impl Release {
         };
         match self.patch(access, before).await {
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            restored => restored.map_err(|error| self.error("take back the release of", &error)),
+            restored => restored.map_err(|error| self.error("revert the release of", &error)),
         }
     }
 
@@ -129,14 +130,14 @@ impl Release {
     }
 
     fn error(&self, doing: &str, error: &kube::Error) -> Error {
-        Error::harness(format!("cannot {doing} {}/{}: {}", self.namespace, self.deployment, said(error)))
+        Error::harness(format!("cannot {doing} {}/{}: {}", self.namespace, self.deployment, error_message(error)))
     }
 
     fn workload(&self) -> Workload {
         Workload::new("Deployment", &self.namespace, &self.deployment)
     }
 
-    /// Whether a pod is of the release.
+    /// Whether a pod belongs to the release.
     fn made(&self, pod: &Pod) -> bool {
         let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.any(|container| match self.defect {
@@ -145,7 +146,7 @@ impl Release {
         })
     }
 
-    /// Whether it has come as far as it gets: what keeps it from starting shows, or all of it runs.
+    /// Checks that the rollout has gone as far as it can: its start failure is visible, or all its pods run.
     fn is_rolled_out(&self, snapshot: &Snapshot) -> Result<(), String> {
         if self.defect == Defect::Unnoticed {
             return self.has_taken_over(snapshot);
@@ -158,7 +159,7 @@ impl Release {
         }
     }
 
-    /// Whether all pods are of the release, and the history is as long as it stays.
+    /// Checks that all pods belong to the release and the revision history is trimmed.
     fn has_taken_over(&self, snapshot: &Snapshot) -> Result<(), String> {
         let deployment = self.found(snapshot).ok_or_else(|| format!("{} is gone", self.deployment))?;
         let workload = self.workload();
@@ -166,7 +167,7 @@ impl Release {
         let wanted = deployment.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
         let taken = pods.iter().filter(|pod| self.made(pod) && is_ready(pod)).count();
         if taken < pods.len() || taken < usize::try_from(wanted).unwrap_or(0) {
-            return Err(format!("{taken} of {wanted} pods of {} are of the release", self.deployment));
+            return Err(format!("{taken} of {wanted} pods of {} run the release", self.deployment));
         }
         match rollout_history::is_trimmed(deployment, snapshot.replica_sets.iter().map(AsRef::as_ref)) {
             true => Ok(()),
@@ -181,7 +182,7 @@ impl Release {
         snapshot.deployments.iter().find(is_it).map(AsRef::as_ref)
     }
 
-    /// Whether the API takes no further pods of the Deployment: a full quota stops a release, too.
+    /// Whether the API rejects new pods of the Deployment: an exhausted quota also stops a release.
     fn is_refused(&self, snapshot: &Snapshot) -> bool {
         let status = self.found(snapshot).and_then(|it| it.status.as_ref());
         let conditions = status.iter().flat_map(|status| status.conditions.iter().flatten());
@@ -189,7 +190,7 @@ impl Release {
     }
 }
 
-/// Whether the node has tried the container in vain, or no node takes the pod.
+/// Whether the container failed to start, or the pod is unschedulable.
 fn cannot_run(pod: &Pod, container: &str) -> bool {
     let Some(status) = &pod.status else { return false };
     let unscheduled = status
@@ -201,7 +202,7 @@ fn cannot_run(pod: &Pod, container: &str) -> bool {
     unscheduled || statuses.into_iter().any(|status| status.name == container && has_failed(status))
 }
 
-/// What is only about to start waits, too.
+/// A container that is merely starting is also `Waiting`, which is not a failure.
 fn has_failed(status: &ContainerStatus) -> bool {
     let Some(state) = &status.state else { return false };
     let reason = state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref());
@@ -251,10 +252,14 @@ impl Fault for FailingRelease {
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let gone = |snapshot: &Snapshot| {
             let left = self.releases.iter().find(|release| snapshot.pods.iter().any(|pod| release.made(pod)));
-            left.map_or(Ok(()), |release| Err(format!("{} has pods of it", release.deployment)))
+            left.map_or(Ok(()), |release| Err(format!("{} still has pods of the release", release.deployment)))
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("pods of the release to go", self.defect.shows_within(), progress, gone).await {
+        match fault_context
+            .view
+            .until("pods of the release to be deleted", self.defect.shows_within(), progress, gone)
+            .await
+        {
             Ok(()) => Proof::Shown(Observed::ReleaseGone),
             Err(error) => Proof::Missing(error.message),
         }

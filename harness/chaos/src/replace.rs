@@ -1,11 +1,11 @@
-//! Replaces pods: all of some workloads by a rolling restart, or single ones by deleting them without notice. There is nothing
-//! to undo: their controllers bring new ones, which is what scenarios look at.
+//! Replaces pods, by a rolling restart of workloads or by force-deleting single pods. There is nothing to heal:
+//! controllers create new pods, which is what scenarios check.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Error, Observed, Proof};
@@ -21,12 +21,12 @@ pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
 /// Restarts workloads as `kubectl rollout restart` does, all at once.
 pub struct RollingRestart {
     workloads: Vec<Workload>,
-    /// The generation of each before.
+    /// Each workload's generation before the restart.
     before: Vec<i64>,
 }
 
 impl RollingRestart {
-    /// Deployments, StatefulSets and DaemonSets that roll by themselves.
+    /// `workloads` are Deployments, StatefulSets and DaemonSets that roll out automatically.
     pub fn new(workloads: Vec<Workload>) -> Self {
         Self { workloads, before: vec![] }
     }
@@ -36,7 +36,7 @@ impl RollingRestart {
     }
 }
 
-/// The generation of a workload, and the one that its controller has acted on.
+/// A workload's `generation` and `observedGeneration`.
 pub(crate) fn generation(workload: &Workload, snapshot: &Snapshot) -> Option<(i64, i64)> {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
@@ -76,8 +76,9 @@ impl Fault for RollingRestart {
                 "DaemonSet" => Api::<DaemonSet>::namespaced(client.clone(), namespace).restart(name).await.map(drop),
                 _ => Ok(()),
             };
-            restarted
-                .map_err(|error| Error::harness(format!("cannot restart {kind} {namespace}/{name}: {}", said(&error))))
+            restarted.map_err(|error| {
+                Error::harness(format!("cannot restart {kind} {namespace}/{name}: {}", error_message(&error)))
+            })
         }))
         .await
         .map(drop)
@@ -111,7 +112,7 @@ pub struct KillPods {
     pods: Vec<PodId>,
 }
 
-/// One pod, and no other of its name.
+/// Identifies a pod, including its uid, so that a replacement with the same name does not match.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PodId {
     pub namespace: String,
@@ -147,7 +148,7 @@ impl Fault for KillPods {
                 DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default().grace_period(0) };
             let deleted = api.delete(&pod.name, &parameters).await;
             deleted.map_err(|error| {
-                Error::harness(format!("cannot delete pod {}/{}: {}", pod.namespace, pod.name, said(&error)))
+                Error::harness(format!("cannot delete pod {}/{}: {}", pod.namespace, pod.name, error_message(&error)))
             })
         }))
         .await

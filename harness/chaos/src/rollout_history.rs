@@ -1,7 +1,7 @@
-//! Gives a Deployment the pod template of its revision before, as `kubectl rollout undo` does: by what its ReplicaSets have kept, so that it
-//! works exactly where that does.
+//! Rolls a Deployment back to the pod template of its previous revision. Like `kubectl rollout undo`, it uses the
+//! retained ReplicaSets, so it succeeds in exactly the same cases.
 
-use gauntlet_cluster::access::{Access, said};
+use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Finding};
 use k8s_openapi::api::apps::v1::{Deployment, ReplicaSet};
@@ -9,18 +9,19 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
-/// The number of the release that a ReplicaSet was made or last used for.
+/// The annotation with the revision that a ReplicaSet was created or last used for.
 const REVISION: &str = "deployment.kubernetes.io/revision";
 
-/// What tells the pods of ReplicaSets apart. It is none of the Deployment's own labels.
+/// The label that distinguishes the pods of different ReplicaSets. It is not one of the Deployment's own labels.
 const HASH: &str = "pod-template-hash";
 
-/// Rolls a Deployment back. Returns why that is not possible, where it is not.
+/// Rolls a Deployment back. Returns a finding if a rollback is not possible.
 ///
 /// # Errors
-/// The API does not answer, or refuses.
+/// An API request failed.
 pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<Option<Finding>, Error> {
-    let doing = |error: &kube::Error| Error::harness(format!("cannot roll back {namespace}/{name}: {}", said(error)));
+    let doing =
+        |error: &kube::Error| Error::harness(format!("cannot roll back {namespace}/{name}: {}", error_message(error)));
     let api: Api<Deployment> = Api::namespaced(access.client.clone(), namespace);
     let deployment = api.get(name).await.map_err(|error| doing(&error))?;
     let sets: Api<ReplicaSet> = Api::namespaced(access.client.clone(), namespace);
@@ -30,7 +31,7 @@ pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<O
         Err(why) => return Ok(Some(why)),
     };
     let patch = json!([{"op": "replace", "path": "/spec/template", "value": template}]);
-    let patch = serde_json::from_value(patch).with_context(|| "a patch could not be made")?;
+    let patch = serde_json::from_value(patch).with_context(|| "cannot build the rollback patch")?;
     api.patch(name, &PatchParams::default(), &Patch::Json::<()>(patch)).await.map_err(|error| doing(&error))?;
     Ok(None)
 }
@@ -45,7 +46,7 @@ fn revisions<'a>(deployment: &Deployment, sets: impl IntoIterator<Item = &'a Rep
     sets
 }
 
-/// The pod template of the revision before the latest, or why there is none to go back to.
+/// The pod template of the previous revision, or why a rollback is not possible.
 fn template_before(deployment: &Deployment, sets: &[ReplicaSet]) -> Result<Value, Finding> {
     if deployment.spec.as_ref().is_some_and(|spec| spec.paused == Some(true)) {
         return Err(Finding::NoRollback { is_paused: true });
@@ -58,7 +59,8 @@ fn template_before(deployment: &Deployment, sets: &[ReplicaSet]) -> Result<Value
     Ok(template)
 }
 
-/// Whether the Deployment has no more revisions than it is to keep. Its controller removes others once a rollout is complete.
+/// Whether the Deployment is within its `revisionHistoryLimit`. Its controller deletes older revisions once a rollout
+/// is complete.
 pub fn is_trimmed<'a>(deployment: &Deployment, sets: impl IntoIterator<Item = &'a ReplicaSet>) -> bool {
     let limit = deployment.spec.as_ref().and_then(|spec| spec.revision_history_limit).unwrap_or(10);
     let old = revisions(deployment, sets).len().saturating_sub(1);

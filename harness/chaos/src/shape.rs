@@ -1,8 +1,8 @@
-//! Delays, loses or limits what a node sends until healed.
+//! Delays, drops or rate-limits a node's outgoing traffic until healed.
 //!
-//! The proof of a delay is made of connections to the node's pods: what was answered sooner than the delay lets it be is
-//! answered later, and afterwards soon again. What loses packets is proven by the node's own count of them, while
-//! connections to it are tried; that it is gone, by the node as well.
+//! A delay is proven by connections to the node's pods: they respond faster than the delay before the fault, slower
+//! during it, and faster again after it. Packet loss is proven by the node's counters while connections to it are
+//! attempted. The node also reports that the shaping is removed.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -16,17 +16,17 @@ use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long after the healing traffic may take to flow as it did.
+/// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How many times the paths are tried to make traffic that a fault may show itself on.
+/// How many times the paths are dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
-/// Delays, loses or limits what a node sends, until healed.
+/// Delays, drops or rate-limits a node's outgoing traffic until healed.
 pub struct ShapeNode {
     node: String,
     effect: Effect,
-    /// The connections that were answered before, sooner than a delay would let them be.
+    /// The connections that responded before the fault, faster than the delay would allow.
     paths: Vec<Path>,
 }
 
@@ -37,7 +37,7 @@ impl ShapeNode {
         Self { node: node.into(), effect, paths: vec![] }
     }
 
-    /// For a delay: in this time an answer of the node comes without it, and cannot come with it.
+    /// For a delay: a timeout that the node's responses meet without the delay and cannot meet with it.
     fn soon(&self) -> Option<Duration> {
         match self.effect {
             Effect::Delay { ms, jitter_ms } => Some(Duration::from_millis(ms.saturating_sub(jitter_ms).into()) * 3 / 4),
@@ -45,14 +45,14 @@ impl ShapeNode {
         }
     }
 
-    /// As the node counts; `None` where nothing shapes what it sends.
+    /// The node's counters; `None` if its traffic is not shaped.
     async fn counted(&self, fault_context: &FaultContext) -> Result<Option<Counters>, String> {
         let counters = async { fault_context.cluster.node_network()?.counters(&self.node).await };
-        counters.await.map_err(|trouble| trouble.message)
+        counters.await.map_err(|error| error.message)
     }
 
     async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, String> {
-        self.counted(fault_context).await?.ok_or_else(|| format!("nothing shapes what {} sends", self.node))
+        self.counted(fault_context).await?.ok_or_else(|| format!("the traffic of {} is not shaped", self.node))
     }
 
     async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Observed, String> {
@@ -84,15 +84,15 @@ impl ShapeNode {
     async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, String> {
         let connections = connections(&self.paths)?;
         let until = Instant::now() + FLOWS_WITHIN;
-        // Some connections are answered through a loss as well, or slowly.
+        // Connections can succeed despite loss or delay, so check the node itself.
         if self.counted(fault_context).await?.is_some() {
-            return Err(format!("what {} sends is still shaped", self.node));
+            return Err(format!("the traffic of {} is still shaped", self.node));
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         let Some(soon) = self.soon() else { return Ok(Observed::Answered { connections, within_us: None }) };
         while dialling::answered_within(fault_context, self.paths.clone(), soon).await.len() < self.paths.len() {
             if Instant::now() >= until {
-                return Err(format!("not all are answered within {} ms again", soon.as_millis()));
+                return Err(format!("some connections still take longer than {} ms", soon.as_millis()));
             }
         }
         Ok(Observed::Answered { connections, within_us: Some(micros(soon)) })
@@ -116,7 +116,7 @@ impl Fault for ShapeNode {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.paths.is_empty() {
-            let why = "no pod of the node answered another node's soon before, so nothing later shows anything";
+            let why = "no pod on the node responded quickly to another node before the fault, so it cannot be proven";
             return Proof::Missing(why.to_owned());
         }
         let shown = match self.soon() {

@@ -1,8 +1,8 @@
 //! Disturbs the traffic between some parties until healed.
 //!
-//! The proof of a cut is made of connections between its parties: each was answered before, none is answered during the
-//! cut and packets were dropped meanwhile, each is answered again afterwards. What merely degrades traffic is proven by
-//! its counters.
+//! A cut is proven by connections between its parties: each responds before the cut, none responds during it while
+//! packets are dropped, and each responds again afterwards. Faults that only degrade traffic are proven by their
+//! counters.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -14,10 +14,10 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::{Capability, Error, Observed, Proof};
 use std::time::{Duration, Instant};
 
-/// How long after the healing traffic may take to flow.
+/// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How many times a path is tried to make traffic that a fault may show itself on.
+/// How many times a path is dialled to generate traffic for the fault to affect.
 const TRIES: usize = 40;
 
 /// A cut, a loss, a limited rate or a delay.
@@ -39,7 +39,7 @@ impl CutTraffic {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Cut })
     }
 
-    /// All that `from` sends to `to`.
+    /// All traffic from `from` to `to`.
     pub fn one_way(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut })
     }
@@ -52,7 +52,7 @@ impl DisturbTraffic {
         Self { id: format!("traffic-{:016x}", rand::random::<u64>()), fault, paths: vec![] }
     }
 
-    /// Only traffic of conversations with these ports.
+    /// Restricts the fault to connections on these ports.
     #[must_use]
     pub fn on_ports(mut self, ports: impl IntoIterator<Item = u16>) -> Self {
         self.fault.ports.extend(ports);
@@ -84,7 +84,7 @@ impl DisturbTraffic {
         Ok(Observed::Answered { connections, within_us: None })
     }
 
-    /// Makes traffic until some of it was dropped.
+    /// Generates traffic until packets are dropped.
     async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, String> {
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
@@ -95,7 +95,8 @@ impl DisturbTraffic {
         self.dropping(fault_context).await
     }
 
-    /// Each connection takes at least as long as its first packet, or the answer to that, is held. How many packets were.
+    /// Checks that each connection takes at least the delay of its first packet or the reply. Returns the number of
+    /// delayed packets.
     async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, String> {
         for path in &self.paths {
             let start = Instant::now();
@@ -113,10 +114,10 @@ impl DisturbTraffic {
 
     async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, String> {
         let counters = async { fault_context.cluster.traffic()?.counters(&self.id).await };
-        counters.await.map_err(|trouble| trouble.message)
+        counters.await.map_err(|error| error.message)
     }
 
-    /// The counters, where packets were dropped.
+    /// The counters, or an error if no packet was dropped.
     async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, String> {
         let counters = self.counters(fault_context).await?;
         match counters.dropped {

@@ -1,11 +1,12 @@
-//! Rolls out a release over the one that runs, as whoever ships it does. There is nothing to undo: the cluster ends afterwards.
+//! Applies a new release over the running one, as an operator would. There is nothing to heal: the cluster is deleted
+//! afterwards.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::replace::{SHOWS_WITHIN, generation};
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use gauntlet_cluster::access::{Access, said};
+use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::apply;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -15,14 +16,14 @@ use kube::Api;
 use kube::core::PartialObjectMeta;
 use serde_json::Value;
 
-/// The release that takes the place of another.
+/// A release that replaces the running one.
 pub struct Upgrade {
     run: String,
     objects: Vec<Value>,
-    /// What only the release before has, and is to be deleted.
+    /// Objects that only the previous release has, which are deleted.
     removed: Vec<Value>,
     workloads: Vec<Workload>,
-    /// Those that are new or have changed, with their generations.
+    /// The new or changed workloads, with their generations.
     changed: Vec<(Workload, i64)>,
 }
 
@@ -31,7 +32,7 @@ impl Upgrade {
         Self { run: run.to_owned(), objects, removed, workloads, changed: vec![] }
     }
 
-    /// The generation of each workload, where it has any. Asked for, since a watch tells of a change a moment later.
+    /// Each workload's generation, if it has one. Read from the API, since the watch cache lags.
     async fn generations(&self, access: &Access) -> Result<Vec<Option<i64>>, Error> {
         try_join_all(self.workloads.iter().map(async |workload| {
             let Workload { kind, namespace, name, .. } = workload;
@@ -43,7 +44,9 @@ impl Upgrade {
                 // Jobs and pods do not roll.
                 _ => return Ok(None),
             };
-            found.map_err(|error| Error::harness(format!("cannot get {kind} {namespace}/{name}: {}", said(&error))))
+            found.map_err(|error| {
+                Error::harness(format!("cannot get {kind} {namespace}/{name}: {}", error_message(&error)))
+            })
         }))
         .await
     }

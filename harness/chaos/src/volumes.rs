@@ -1,5 +1,5 @@
-//! Takes a StatefulSet's volumes away: its pods are stopped, their claims deleted with what was on them. Healed, it has
-//! as many pods as before, on new and empty volumes; what was lost stays lost.
+//! Deletes a StatefulSet's volumes: it is scaled to zero and its claims are deleted with their data. Healing scales it
+//! back up on new, empty volumes; the data is not restored.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -13,7 +13,7 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Pods may take their time to end, and to start again.
+/// Pods may be slow to terminate and to start again.
 const SHOWS_WITHIN: Duration = Duration::from_secs(180);
 
 /// Deletes the claims of a StatefulSet with everything on them.
@@ -46,7 +46,7 @@ impl LoseVolumes {
         fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await
     }
 
-    /// Waits until `is_so` holds of every lost claim, given its old uid and what is there now under its name.
+    /// Waits until `is_so` holds for every deleted claim, given its old uid and the current claim of that name.
     async fn claims(
         &self,
         fault_context: &FaultContext,
@@ -68,14 +68,14 @@ impl LoseVolumes {
             match volumes::claim(fault_context.cluster.access(), &self.namespace, name).await {
                 Ok(now) if is_so(uid, now.as_ref()) => {}
                 Ok(_) => not_so.push(name.clone()),
-                Err(trouble) => not_so.push(trouble.message),
+                Err(error) => not_so.push(error.message),
             }
         }
         if not_so.is_empty() { Ok(()) } else { Err(format!("not yet: {}", not_so.join(", "))) }
     }
 }
 
-/// Claims that the StatefulSet has made for the pod alone. Others are not made anew, and somebody else may keep backups there.
+/// The claims that the StatefulSet created for this pod. Other claims are not recreated, and may hold backups.
 fn own_claims(pod: &Pod) -> Vec<String> {
     let end = format!("-{}", pod.name_any());
     volumes::claims_of(pod).into_iter().filter(|claim| claim.ends_with(&end)).collect()
@@ -125,9 +125,8 @@ impl Fault for LoseVolumes {
             let enough = i32::try_from(running).is_ok_and(|running| running >= self.replicas);
             if enough { Ok(()) } else { Err(format!("{running} run")) }
         };
-        if let Err(trouble) = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), run).await
-        {
-            return Proof::Missing(trouble.message);
+        if let Err(error) = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), run).await {
+            return Proof::Missing(error.message);
         }
         let anew =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");

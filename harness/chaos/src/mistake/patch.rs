@@ -1,8 +1,8 @@
-//! Strategic merge patches: what takes one back, and what an object is with one. Pure.
+//! Pure functions that apply and revert strategic merge patches.
 
 use serde_json::{Value, json};
 
-/// What an object has where a patch has something: as a patch, it takes the other one back.
+/// The object's values of the fields that `patch` sets. Used as a patch, the result reverts `patch`.
 pub fn values(patch: &Value, object: &Value) -> Value {
     match (patch, object) {
         (Value::Object(patch), Value::Object(object)) => {
@@ -21,7 +21,7 @@ pub fn values(patch: &Value, object: &Value) -> Value {
     }
 }
 
-/// The object with the patch, for objects that the API does not change: a Job is made anew.
+/// Applies the patch locally, for immutable objects: a Job has to be recreated.
 pub fn merged(object: &Value, patch: &Value) -> Value {
     match (object, patch) {
         (Value::Object(object), Value::Object(patch)) => {
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_patch_is_taken_back_by_the_values_before_it() {
+    fn a_patch_is_reverted_by_the_previous_values() {
         let container = json!({"name": "web", "image": "web:1", "args": ["-v"], "env": [{"name": "A", "value": "1"}]});
         let object = json!({"replicas": 2, "containers": [{"name": "proxy", "image": "p"}, container]});
         for (patch, expected) in [

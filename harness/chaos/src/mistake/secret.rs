@@ -1,15 +1,16 @@
-//! A mistake in a Secret. The journal must not have what is secret, so the values before it stay in the Secret itself, under other keys.
+//! Mistakes in Secrets. The journal must not contain secret data, so the original values are saved in the Secret
+//! itself, under backup keys.
 
 use gauntlet_core::Error;
 use serde_json::{Map, Value};
 
-/// What the other keys begin with.
+/// The prefix of the backup keys.
 const KEPT: &str = "gauntlet-before.";
 
-/// The patch of `data` that makes the mistake and keeps the values.
+/// The patch of `data` that applies the mistake and saves the original values.
 ///
 /// # Errors
-/// The Secret lacks a key that is to be wrong.
+/// The Secret lacks a key that the mistake changes.
 pub fn with_values_kept(mistake: &Value, data: &Value) -> Result<Value, Error> {
     let mut patch = Map::new();
     for (key, wrong) in mistake.as_object().into_iter().flatten() {
@@ -22,7 +23,7 @@ pub fn with_values_kept(mistake: &Value, data: &Value) -> Result<Value, Error> {
     Ok(patch.into())
 }
 
-/// The patch of `data` that gives the keys their values back. It is empty where none is kept.
+/// The patch of `data` that restores the original values. Empty if none were saved.
 pub fn with_values_back(data: &Value) -> Value {
     let kept = data.as_object().into_iter().flatten();
     let kept = kept.filter_map(|(key, value)| Some((key, key.strip_prefix(KEPT)?, value)));

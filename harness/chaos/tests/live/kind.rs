@@ -1,5 +1,5 @@
-//! Nodes in Docker's hands, without Docker: a program that stands in for it does to the nodes of the embedded cluster what
-//! Docker would do to those of kind.
+//! Tests the kind provider's node faults without Docker: a fake `docker` does to the embedded cluster's nodes what
+//! Docker would do to kind's.
 
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
 use gauntlet_chaos::fault::{Fault, FaultContext, heal_all};
@@ -23,11 +23,11 @@ const RUN: &str = "hands";
 
 const NODE: &str = "node-1";
 
-/// What the node sends to all others: `tc` shapes all of it, whichever pod it is from or to.
+/// The node's traffic to all other nodes: `tc` shapes all of it, regardless of the pods involved.
 const HERE: &str = r#"{"node":"node-1"}"#;
 const THERE: &str = r#"{"node":"node-2"},{"node":"control-plane"}"#;
 
-/// Pods on the cluster, which is in Docker's hands from now on.
+/// Starts pods, then returns a context that controls the cluster through the kind provider and the fake Docker.
 async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContext), Failed> {
     let machine = Machine::new(fault_context)?;
     run_pods(fault_context, &[("a", NODE), ("client", "node-2")]).await?;
@@ -44,20 +44,20 @@ pub async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
         check(fault_context.cluster.capabilities().contains(&capability), format!("it lacks {capability}"))?;
     }
     is_proven_and_healed(&fault_context, NodeOutage::stop(NODE), true).await?;
-    machine.was_told(&["docker kill node-1", "docker start node-1"])?;
+    machine.expect_calls(&["docker kill node-1", "docker start node-1"])?;
     is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE), true).await?;
-    machine.was_told(&["docker pause node-1", "docker unpause node-1"])
+    machine.expect_calls(&["docker pause node-1", "docker unpause node-1"])
 }
 
 pub async fn disconnects_and_shapes(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
     is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE), true).await?;
-    machine.was_told(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
+    machine.expect_calls(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
     check(!machine.calls().contains("docker restart"), "a node that has its address was started again")?;
     is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Loss { percent: 30 }), false).await?;
     is_proven_and_healed(&fault_context, ShapeNode::new(NODE, Effect::Delay { ms: 800, jitter_ms: 0 }), false).await?;
-    // Its device has been another one since it was connected again.
-    machine.was_told(&[
+    // The node has had a different network device since it was reconnected.
+    machine.expect_calls(&[
         "dev eth1 root handle 6a6e: netem loss 30%",
         "del dev eth1 root",
         "eth1 root handle 6a6e: netem delay 800ms",
@@ -67,12 +67,12 @@ pub async fn disconnects_and_shapes(fault_context: &FaultContext) -> Outcome {
 
 pub async fn finds_nodes_changed(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    what_is_so_already_is_no_trouble(&fault_context, &machine).await
+    node_operations_are_idempotent(&fault_context, &machine).await
 }
 
 pub async fn finds_devices_changed(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    what_a_node_sends_is_shaped_on_the_device_that_it_has(&fault_context, &machine).await
+    shaping_uses_the_current_device(&fault_context, &machine).await
 }
 
 pub async fn finds_addresses_changed(fault_context: &FaultContext) -> Outcome {
@@ -82,8 +82,8 @@ pub async fn finds_addresses_changed(fault_context: &FaultContext) -> Outcome {
 
 pub async fn refuses(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    what_cannot_be_done_is_undone(&fault_context, &machine).await?;
-    what_cannot_be_undone_stays_on_record_until_it_is(&fault_context, &machine).await
+    failed_injection_is_healed(&fault_context, &machine).await?;
+    failed_healing_stays_in_the_journal(&fault_context, &machine).await
 }
 
 async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault, silences: bool) -> Outcome {
@@ -96,8 +96,8 @@ async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault, s
     check(reaches(fault_context, "client", "a").await?, format!("{name}: the pod does not answer again"))
 }
 
-/// Docker refuses to do it twice; so it would who undoes after somebody who died in the middle.
-async fn what_is_so_already_is_no_trouble(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+/// Docker rejects a repeated operation, which healing must tolerate after a process died halfway.
+async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let cluster = &fault_context.cluster;
     let outage = inject(fault_context, NodeOutage::stop(NODE)).await.map_err(text)?;
     shown(outage.effect())?;
@@ -119,21 +119,18 @@ async fn what_is_so_already_is_no_trouble(fault_context: &FaultContext, machine:
     for _ in 0..2 {
         cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
     }
-    // Somebody else has done half of it already.
+    // Another process has already done half of the healing.
     machine.docker(&["network", "connect", "kind", NODE])?;
     shown(&outage.heal().await.map_err(text)?)?;
     cluster.node_lifecycle().map_err(text)?.bring_back(NODE).await.map_err(text)
 }
 
-/// One that has started anew has its first one again, and one that is off its network has none.
-async fn what_a_node_sends_is_shaped_on_the_device_that_it_has(
-    fault_context: &FaultContext,
-    machine: &Machine,
-) -> Outcome {
+/// A restarted node has its original device again, and a disconnected node has none.
+async fn shaping_uses_the_current_device(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let effect = Effect::Loss { percent: 30 };
     is_proven_and_healed(fault_context, NodeOutage::stop(NODE), true).await?;
     is_proven_and_healed(fault_context, ShapeNode::new(NODE, effect), false).await?;
-    machine.was_told(&["replace dev eth0 root handle 6a6e: netem loss 30%", "qdisc del dev eth0 root"])?;
+    machine.expect_calls(&["replace dev eth0 root handle 6a6e: netem loss 30%", "qdisc del dev eth0 root"])?;
     let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
     let refused = fault_context
         .cluster
@@ -156,10 +153,10 @@ async fn a_node_that_comes_back_with_another_address_is_started_again(
     shown(outage.effect())?;
     outage.heal().await.map_err(text)?;
     machine.remove("address")?;
-    machine.was_told(&["docker network connect kind node-1", "docker restart -t 0 node-1"])
+    machine.expect_calls(&["docker network connect kind node-1", "docker restart -t 0 node-1"])
 }
 
-async fn what_cannot_be_done_is_undone(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let shape = ShapeNode::new(NODE, Effect::Loss { percent: 30 });
     machine.write("fail", "docker exec node-1 tc qdisc replace")?;
     let refused = inject(fault_context, shape).await.err().ok_or("it was shaped")?;
@@ -179,7 +176,7 @@ async fn what_cannot_be_done_is_undone(fault_context: &FaultContext, machine: &M
     check(reaches(fault_context, "client", "a").await?, "the pod does not answer")
 }
 
-async fn what_cannot_be_undone_stays_on_record_until_it_is(fault_context: &FaultContext, machine: &Machine) -> Outcome {
+async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
     machine.write("fail", "docker network connect")?;
     let refused = outage.heal().await.err().ok_or("the node came back")?;
@@ -190,14 +187,14 @@ async fn what_cannot_be_undone_stays_on_record_until_it_is(fault_context: &Fault
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
     check(fault_context.journal.still_open().map_err(text)?.is_empty(), "something is open")?;
-    // The node is well again: the next proof has something to begin with.
+    // The node is healthy again, so the next proof has a baseline.
     let last = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
     let answered = matches!(last.effect(), Proof::Shown(_));
     last.heal().await.map_err(text)?;
     check(answered, "the node had not come back")
 }
 
-/// Programs that only seem to be docker, kind and kubectl, and a cluster that kind would have made.
+/// Fake docker, kind and kubectl programs, and the state of a kind cluster.
 struct Machine {
     folder: tempfile::TempDir,
 }
@@ -245,7 +242,7 @@ impl Machine {
         Ok(kind)
     }
 
-    /// Tells Docker something, as somebody else would.
+    /// Runs a Docker command outside of the provider.
     fn docker(&self, arguments: &[&str]) -> Outcome {
         let ended = std::process::Command::new(self.path("bin").join("docker")).args(arguments).output()?;
         check(ended.status.success(), String::from_utf8_lossy(&ended.stderr).as_ref())
@@ -255,8 +252,8 @@ impl Machine {
         std::fs::read_to_string(self.path("fake/calls")).unwrap_or_default()
     }
 
-    /// Calls that contain these were made, in this order.
-    fn was_told(&self, expected: &[&str]) -> Outcome {
+    /// Checks that calls containing these strings were made, in this order.
+    fn expect_calls(&self, expected: &[&str]) -> Outcome {
         let calls = self.calls();
         let mut rest = calls.lines();
         for part in expected {

@@ -16,17 +16,18 @@ use support::{Outcome, on_a_cluster};
 fn main() -> std::process::ExitCode {
     gauntlet_provider_embedded::dispatch();
     // This program is the agent inside the cluster, too.
-    if let Some(arguments) = gauntlet_agent::asked() {
+    if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
     let arguments = live_test::waiting_arguments();
-    // The proof of each outage of a node waits for 20 s: tests with two of them come first. The first word names the cluster.
+    // The proof of each node outage waits for 20 s, so tests with two outages come first. The first word names the
+    // cluster.
     let trials = vec![
-        trial("docker_takes_nodes_and_gives_them_back_with_proof", async |it| kind::takes_and_gives_back(&it).await),
-        trial("nodes_in_dockers_hands_may_be_out_already", async |it| kind::finds_nodes_changed(&it).await),
+        trial("docker_stops_and_freezes_nodes_with_proof", async |it| kind::takes_and_gives_back(&it).await),
+        trial("nodes_tolerate_repeated_docker_operations", async |it| kind::finds_nodes_changed(&it).await),
         trial("shaping_finds_the_device_that_a_node_has_now", async |it| kind::finds_devices_changed(&it).await),
-        trial("what_docker_refuses_is_undone_or_stays_on_record", async |it| kind::refuses(&it).await),
-        trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_anybody", async |it| {
+        trial("failed_docker_calls_are_healed_or_journalled", async |it| kind::refuses(&it).await),
+        trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process", async |it| {
             outage::of_a_frozen_node(&it).await
         }),
         trial("networks_of_docker_are_disconnected_and_shaped_with_proof", async |it| {
@@ -37,7 +38,7 @@ fn main() -> std::process::ExitCode {
         trial("disconnected_nodes_are_healed_with_proof", async |it| outage::of_a_node(&it, Outage::Disconnect).await),
         trial("api_servers_are_stopped_and_healed_with_proof", async |it| outage::of_the_api_server(&it).await),
         trial("traffic_is_cut_degraded_and_healed_with_proof", async |it| traffic::all(&it).await),
-        trial("agents_have_power_over_pods_where_the_api_has_none", async |it| node_agents::all(&it).await),
+        trial("agents_inject_faults_that_the_api_cannot", async |it| node_agents::all(&it).await),
     ];
     libtest_mimic::run(&arguments, trials).exit_code()
 }

@@ -1,4 +1,4 @@
-//! The same faults by agents on the nodes, of a cluster that is reached by its kubeconfig like any other.
+//! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
 
 use crate::support::{Outcome, check, reaches, run_pods, shown, text};
 use crate::traffic;
@@ -32,7 +32,7 @@ pub async fn all(fault_context: &FaultContext) -> Outcome {
     traffic::a_cut_is_proven_and_healed(&fault_context).await?;
     traffic::loss_is_proven_by_what_it_dropped(&fault_context).await?;
     a_container_is_killed_and_kept_down(&fault_context).await?;
-    what_was_over_before_its_time_is_not_healed(&fault_context, &provider).await?;
+    fault_that_ended_early_is_an_error(&fault_context, &provider).await?;
     traffic::another_process_heals_what_is_left(&fault_context).await?;
     fault_context.cluster.shutdown().await.map_err(text)
 }
@@ -43,17 +43,17 @@ async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Ou
     shown(&held.heal().await.map_err(text)?)
 }
 
-/// As when the lease ran out: the proof at the beginning says nothing of how long a fault lasted.
-async fn what_was_over_before_its_time_is_not_healed(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
+/// Simulates an expired lease: the initial proof does not show how long a fault lasted.
+async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
     let pod = |name: &str| Party::pod("default", name);
     let cut = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     shown(cut.effect())?;
-    let somebody =
+    let other_process =
         provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
     let Disturbance::Traffic { id, .. } = cut.fault().disturbance() else { return Err("no fault of traffic".into()) };
-    somebody.traffic().map_err(text)?.restore(&id).await.map_err(text)?;
+    other_process.traffic().map_err(text)?.restore(&id).await.map_err(text)?;
     match cut.heal().await {
-        Err(trouble) => check(trouble.message.contains("was over on"), trouble.message),
+        Err(error) => check(error.message.contains("was over on"), error.message),
         Ok(diagnostics) => Err(format!("it counts as healed: {diagnostics:?}").into()),
     }
 }

@@ -1,4 +1,4 @@
-//! Nodes that are stopped, frozen or disconnected, and an API server that is away.
+//! Node outages (stop, freeze, disconnect) and API server outages.
 
 use crate::support::{Outcome, check, reaches, reaches_again, run_pods, shown, text};
 use gauntlet_chaos::api_outage::ApiOutage;
@@ -20,7 +20,7 @@ pub async fn of_a_node(fault_context: &FaultContext, outage: Outage) -> Outcome 
 
 pub async fn of_a_frozen_node(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &PODS).await?;
-    an_outage_of_a_node_that_nobody_hears_proves_nothing(fault_context).await?;
+    an_outage_of_an_unreachable_node_proves_nothing(fault_context).await?;
     another_process_heals_a_frozen_node(fault_context).await
 }
 
@@ -67,7 +67,7 @@ async fn an_outage_is_proven_and_healed(fault_context: &FaultContext, outage: Ou
 }
 
 /// The node is frozen already.
-async fn an_outage_of_a_node_that_nobody_hears_proves_nothing(fault_context: &FaultContext) -> Outcome {
+async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
     shown(first.effect())?;
     let second = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;

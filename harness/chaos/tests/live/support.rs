@@ -1,4 +1,4 @@
-//! A cluster, pods on it, and what may be asked of them.
+//! Test helpers: a cluster, pods on it, and connectivity checks.
 
 use gauntlet_chaos::Journal;
 use gauntlet_chaos::fault::FaultContext;
@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 pub type Outcome = Result<(), Failed>;
 
-/// For what takes a moment on a machine that has nothing else to do.
+/// Timeout for operations that are quick on an idle machine.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 pub async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(FaultContext) -> Outcome) -> Outcome {
@@ -39,7 +39,7 @@ pub async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(FaultContext) -> Ou
     outcome
 }
 
-/// Redis in pods, on nodes by their names; any node for "".
+/// Runs Redis pods on the named nodes; "" means any node.
 pub async fn run_pods(fault_context: &FaultContext, placed: &[(&str, &str)]) -> Outcome {
     let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
     for (name, node) in placed {
@@ -57,8 +57,8 @@ pub async fn run_pods(fault_context: &FaultContext, placed: &[(&str, &str)]) -> 
         conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
     };
     let all = fault_context.view.until("the pods", DEADLINE, fault_context.progress.as_ref(), |snapshot| {
-        let ours = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some("default"));
-        let count = ours.filter(|pod| ready(pod)).count();
+        let test_pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some("default"));
+        let count = test_pods.filter(|pod| ready(pod)).count();
         if count == placed.len() { Ok(()) } else { Err(format!("{count} are ready")) }
     });
     all.await.map_err(text)
@@ -80,7 +80,7 @@ pub async fn reaches(fault_context: &FaultContext, from: &str, to: &str) -> Resu
     Ok(dialled == Dialled::Open)
 }
 
-/// Waits until a pod reaches another's port: a container that was started anew may not listen yet.
+/// Waits until a pod reaches another's port: a restarted container may not be listening yet.
 pub async fn reaches_again(fault_context: &FaultContext, from: &str, to: &str) -> Outcome {
     let until = Instant::now() + DEADLINE;
     while !reaches(fault_context, from, to).await? {
@@ -102,6 +102,6 @@ pub fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
     if holds { Ok(()) } else { Err(otherwise.into().into()) }
 }
 
-pub fn text(trouble: gauntlet_core::Error) -> Failed {
-    trouble.to_string().into()
+pub fn text(error: gauntlet_core::Error) -> Failed {
+    error.to_string().into()
 }

@@ -10,7 +10,7 @@ use gauntlet_core::Proof;
 pub async fn all(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;
     a_cut_is_proven_and_healed(fault_context).await?;
-    a_cut_of_those_who_cannot_talk_proves_nothing(fault_context).await?;
+    a_cut_of_an_unreachable_path_proves_nothing(fault_context).await?;
     loss_is_proven_by_what_it_dropped(fault_context).await?;
     a_delay_is_proven_by_how_long_it_took(fault_context).await?;
     another_process_heals_what_is_left(fault_context).await
@@ -32,8 +32,8 @@ pub async fn a_cut_is_proven_and_healed(fault_context: &FaultContext) -> Outcome
     check(reaches(fault_context, "a", "b").await?, "a does not reach b again")
 }
 
-/// A cut beside a cut, and of a port where nothing was ever heard: no answer means nothing then.
-async fn a_cut_of_those_who_cannot_talk_proves_nothing(fault_context: &FaultContext) -> Outcome {
+/// A second cut of a path that is already cut: without a response beforehand, a timeout proves nothing.
+async fn a_cut_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, CutTraffic::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let second = inject(fault_context, CutTraffic::one_way(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let vacuous = matches!(second.effect(), Proof::Missing(why) if why.contains("silence shows nothing"));
