@@ -1,5 +1,5 @@
-//! Events to disk and to their consumers: one thread, one order, nobody who emits ever waits. What must not be told is
-//! taken out here, before anybody sees it.
+//! The event bus: one thread writes events to disk and passes them to consumers in order, and emitting never blocks.
+//! Events are redacted here, before any consumer sees them.
 
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
@@ -17,7 +17,7 @@ enum Message {
     End,
 }
 
-/// Where events are sent. Cheap to clone.
+/// The sending side of the bus. Cheap to clone.
 #[derive(Clone)]
 pub struct Emitter {
     sender: Sender<Message>,
@@ -25,7 +25,7 @@ pub struct Emitter {
 
 impl Emitter {
     pub fn emit(&self, event: Event) {
-        // The other side is gone only after `Bus::close`, when nothing is left to tell.
+        // The receiver is dropped only after `Bus::close`, when there is nothing left to report.
         let _ = self.sender.send(Message::Event(Box::new(Record::new(now_ms(), event))));
     }
 }
@@ -48,18 +48,18 @@ pub struct Bus {
 }
 
 impl Bus {
-    /// Starts `events.jsonl` at `path` and the consumers. They see events as `redactor` leaves them.
+    /// Creates `events.jsonl` at `path` and starts the consumers. They receive events redacted by `redactor`.
     ///
     /// # Errors
-    /// The file cannot be made.
+    /// The file cannot be created.
     pub fn start(path: &Path, consumers: Vec<Box<dyn Consumer>>, redactor: Redactor) -> Result<Self, Error> {
-        let file = File::create(path).with_context(|| format!("cannot make {}", path.display()))?;
+        let file = File::create(path).with_context(|| format!("cannot create {}", path.display()))?;
         let (sender, receiver) = channel();
         let name = path.display().to_string();
         let thread = std::thread::Builder::new()
             .name("events".to_owned())
             .spawn(move || consume(&receiver, &redactor, file, &name, consumers))
-            .with_context(|| "cannot start the thread of the events")?;
+            .with_context(|| "cannot start the event thread")?;
         Ok(Self { emitter: Emitter { sender }, thread })
     }
 
@@ -67,7 +67,7 @@ impl Bus {
         self.emitter.clone()
     }
 
-    /// Waits until everything emitted so far is written and the consumers have finished. Returns what went wrong.
+    /// Waits until everything emitted so far is written and the consumers have finished. Returns their errors.
     pub fn close(self) -> Vec<String> {
         let _ = self.emitter.sender.send(Message::End);
         self.thread.join().unwrap_or_else(|_| vec!["a report panicked".to_owned()])
@@ -101,7 +101,7 @@ fn consume(
     problems
 }
 
-/// The record without what must not be told. One that cannot be read back is replaced by a note that says so.
+/// The redacted record, or a note in its place if the result cannot be deserialized.
 fn redacted(record: Record, redactor: &Redactor) -> Record {
     redactor.record(&record).unwrap_or_else(|error| {
         let text = format!("an event is left out, since it could not be redacted: {error}");
@@ -109,12 +109,12 @@ fn redacted(record: Record, redactor: &Redactor) -> Record {
     })
 }
 
-/// Adds an event to those of a run that has ended.
+/// Appends an event to a finished run.
 ///
 /// # Errors
 /// The file cannot be written, or its last line was cut off, so that nothing can follow it.
 pub fn append(path: &Path, record: &Record) -> Result<(), Error> {
-    let doing = || format!("cannot add to {}", path.display());
+    let doing = || format!("cannot append to {}", path.display());
     let ends_well = std::fs::read(path).with_context(doing)?.last().is_none_or(|last| *last == b'\n');
     if !ends_well {
         return Err(Error::input(format!("{} ends in the middle of an event: its run was killed", path.display())));
@@ -124,10 +124,10 @@ pub fn append(path: &Path, record: &Record) -> Result<(), Error> {
     file.write_all(format!("{line}\n").as_bytes()).with_context(doing)
 }
 
-/// Reads the events of a run again.
+/// Reads a run's recorded events.
 ///
 /// # Errors
-/// The file cannot be read, or a line of it is no event; the last line may be cut off by a crash.
+/// The file cannot be read, or a line is not a valid event. A last line truncated by a crash is tolerated.
 pub fn read(path: &Path) -> Result<Vec<Record>, Error> {
     let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
@@ -170,15 +170,15 @@ mod tests {
     }
 
     #[test]
-    fn what_is_added_later_is_read_with_the_rest_and_never_after_half_a_line() {
+    fn append_works_except_after_a_truncated_line() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("events.jsonl");
         Bus::start(&path, vec![], Redactor::default()).unwrap().close();
         append(&path, &Record::new(1, note("later"))).unwrap();
         assert_eq!(read(&path).unwrap(), [Record::new(1, note("later"))]);
         std::fs::write(&path, "{\"schema\":").unwrap();
-        let trouble = append(&path, &Record::new(1, note("later"))).unwrap_err();
-        assert!(trouble.message.contains("in the middle of an event"), "{trouble}");
+        let error = append(&path, &Record::new(1, note("later"))).unwrap_err();
+        assert!(error.message.contains("in the middle of an event"), "{error}");
     }
 
     #[test]
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_stays_where_a_secret_is_a_word_of_the_schema() {
+    fn event_survives_when_a_secret_is_a_schema_keyword() {
         use gauntlet_core::verdict::FaultId;
         use gauntlet_core::{Observed, Proof};
         let redactor = Redactor::default();

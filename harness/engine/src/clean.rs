@@ -1,4 +1,4 @@
-//! Ending the clusters of dead runs, and healing what dead runs left in clusters that were to outlive them.
+//! Cleanup after dead runs: deletes their clusters, and heals their faults in clusters that outlive them.
 
 use crate::folder::RunRecord;
 use crate::retained;
@@ -8,25 +8,25 @@ use gauntlet_core::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What cleaning did.
+/// The outcome of a cleanup.
 #[derive(Debug, Default)]
 pub struct Cleaned {
     pub done: Vec<String>,
     pub errors: Vec<Error>,
-    /// Dead runs on clusters of other providers, which are cleaned there.
+    /// Dead runs of other providers, which must be cleaned with those providers.
     pub elsewhere: Vec<String>,
-    /// What only a user can decide about, each a sentence.
+    /// Messages about leftovers that need a user's decision.
     pub remarks: Vec<String>,
 }
 
-/// Ends the clusters of dead runs unless they were to be kept, heals the faults of dead runs where their cluster still
-/// runs, and forgets the runs. A fault in a cluster that is gone is gone with it. Goes on whatever fails.
+/// Deletes the clusters of dead runs unless they are retained, heals the faults of dead runs in clusters that still
+/// exist, and removes the run records. Faults in a deleted cluster count as healed. Continues after errors.
 pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
     let mut cleaned = Cleaned::default();
     let records = match RunRecord::dead(state_dir) {
         Ok(records) => records,
-        Err(trouble) => {
-            cleaned.errors.push(trouble);
+        Err(error) => {
+            cleaned.errors.push(error);
             return cleaned;
         }
     };
@@ -38,10 +38,10 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
         if record.keeps() {
             keep_clusters(state_dir, record.run(), provider, &mut cleaned);
         } else {
-            end_clusters(state_dir, provider, |id| is_of(id, record.run()), &mut cleaned).await;
+            delete_clusters(state_dir, provider, |id| is_of(id, record.run()), &mut cleaned).await;
         }
-        if let Err(trouble) = heal(&record, provider, &mut cleaned).await {
-            cleaned.errors.push(trouble);
+        if let Err(error) = heal(&record, provider, &mut cleaned).await {
+            cleaned.errors.push(error);
             continue;
         }
         cleaned.errors.extend(record.close().err());
@@ -49,14 +49,14 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
     cleaned
 }
 
-/// Ends what runs that are over could not end, of a provider whose clusters are all made for runs.
+/// Deletes orphaned clusters. Only for providers whose clusters are all created by runs.
 pub async fn end_orphans(state_dir: &Path, provider: &dyn Provider, cleaned: &mut Cleaned) {
     match RunRecord::alive(state_dir) {
         Ok(alive) => {
             let is_orphan = |id: &str| !alive.iter().any(|run| is_of(id, run));
-            end_clusters(state_dir, provider, is_orphan, cleaned).await;
+            delete_clusters(state_dir, provider, is_orphan, cleaned).await;
         }
-        Err(trouble) => cleaned.errors.push(trouble),
+        Err(error) => cleaned.errors.push(error),
     }
 }
 
@@ -64,11 +64,11 @@ fn is_of(id: &str, run: &str) -> bool {
     id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'))
 }
 
-/// Writes down that clusters stay whose run was killed before it could.
+/// Marks clusters as retained whose run was killed before it could do so.
 fn keep_clusters(state_dir: &Path, run: &str, provider: &dyn Provider, cleaned: &mut Cleaned) {
     let ids = match provider.ids() {
         Ok(ids) => ids,
-        Err(trouble) => return cleaned.errors.push(trouble),
+        Err(error) => return cleaned.errors.push(error),
     };
     for id in ids.iter().filter(|id| is_of(id, run) && retained::why(state_dir, id).is_none()) {
         let why = format!("kept by run {run}, which was killed: --keep was given");
@@ -76,8 +76,8 @@ fn keep_clusters(state_dir: &Path, run: &str, provider: &dyn Provider, cleaned: 
     }
 }
 
-/// Ends those that are meant and that nobody keeps.
-async fn end_clusters(
+/// Deletes the selected clusters that are not retained.
+async fn delete_clusters(
     state_dir: &Path,
     provider: &dyn Provider,
     is_meant: impl Fn(&str) -> bool,
@@ -85,12 +85,12 @@ async fn end_clusters(
 ) {
     let ids = match provider.ids() {
         Ok(ids) => ids,
-        Err(trouble) => return cleaned.errors.push(trouble),
+        Err(error) => return cleaned.errors.push(error),
     };
     for id in ids.into_iter().filter(|id| is_meant(id) && retained::why(state_dir, id).is_none()) {
         match provider.discard(&id).await {
             Ok(()) => cleaned.done.push(format!("removed cluster {id} of a dead run")),
-            Err(trouble) => cleaned.errors.push(trouble),
+            Err(error) => cleaned.errors.push(error),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What a scenario works with: the cluster, the contract, its seed, and where its results go.
+//! The scenario context: the cluster, the contract, the seed and the recording of results.
 
 use crate::bus::Emitter;
 use crate::diagnostics_session::DiagnosticsSession;
@@ -28,63 +28,63 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// The surroundings of one scenario.
+/// The context of one scenario.
 #[derive(Clone)]
 pub struct ScenarioContext {
     pub(crate) info: Info,
-    /// The scenario's name in this run, which ends in the number of its repetition where it is not the first.
+    /// The scenario's name in this run, with the repetition number appended from the second repetition on.
     pub(crate) name: String,
     pub(crate) contract: Arc<Contract>,
     pub(crate) overlay: String,
     pub(crate) accepted: Arc<[Accepted]>,
     /// Ids of expectations that are not judged.
     pub(crate) disabled: Arc<BTreeSet<String>>,
-    /// Everything of the deployment that runs pods, also where something else than the manifests creates it.
+    /// All workloads of the deployment, including those that the manifests do not create directly.
     pub workloads: Arc<[Workload]>,
-    /// Its Services, as clients reach them.
+    /// The deployment's Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
-    /// What was deployed, and what is to take its place.
+    /// The deployed release, and the one to upgrade to.
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,
     pub(crate) provider: Arc<dyn Provider>,
     pub(crate) fault_context: FaultContext,
     /// When the system was first in its steady state.
     pub(crate) begun: Timestamp,
-    /// The pods that were ready then, of each of the workloads.
+    /// Each workload's pods that were ready at `begun`.
     pub(crate) ready_pods: Arc<[ReadyPods]>,
-    /// What the cluster has warned of meanwhile.
+    /// Warning events seen so far.
     pub(crate) warnings: Arc<Mutex<Warnings>>,
-    /// How busy this machine was meanwhile, where the cluster runs on it.
+    /// CPU pressure readings, if the cluster runs on this machine.
     pub(crate) processors: Arc<Processors>,
-    /// How many pods of each of the endpoints served, and when.
+    /// The number of serving pods of each endpoint over time.
     pub(crate) serving_pods: Arc<Mutex<ServingPods>>,
     pub(crate) pod_addresses: Arc<Mutex<PodAddresses>>,
-    /// Something was done to the system.
+    /// Set once a fault or an action has affected the system.
     pub(crate) is_disturbed: Arc<AtomicBool>,
     /// The faults that were injected.
     pub(crate) disturbances: Arc<Mutex<Vec<Disturbance>>>,
     pub(crate) emitter: Emitter,
-    /// What the scenario writes to files passes here.
+    /// Redacts what the scenario writes to files.
     pub redactor: Redactor,
     pub(crate) diagnostics: Arc<DiagnosticsSession>,
     pub(crate) observations: Arc<Mutex<Observations>>,
-    /// Time is short: only the most telling part is wanted.
+    /// Whether this is a smoke test, which runs only the most important part of the scenario.
     pub is_smoke_test: bool,
-    /// Everything random follows from it.
+    /// The seed of all random choices.
     pub seed: Seed,
-    /// A folder of the scenario's own, for histories and the like.
+    /// The scenario's output folder, for histories and the like.
     pub folder: PathBuf,
     pub run: String,
 }
 
 impl ScenarioContext {
-    /// The same, where clients ask these endpoints.
+    /// A copy of the context whose clients use these endpoints.
     #[must_use]
     pub fn asking(&self, endpoints: Vec<Endpoint>) -> Self {
         Self { endpoints: endpoints.into(), ..self.clone() }
     }
 
-    /// The contract, as the overlay of the run has it.
+    /// The contract, resolved for the run's overlay.
     pub fn deployment(&self) -> Deployment<'_> {
         let overlay = self.contract.overlays.get_key_value(&self.overlay);
         // The run was planned with this very overlay of this very contract.
@@ -92,7 +92,7 @@ impl ScenarioContext {
         Deployment { contract: &self.contract, overlay_name, overlay }
     }
 
-    /// The scenario's name as a part of names of objects: unique within the run.
+    /// The scenario's name in a form that is valid in object names. Unique within the run.
     pub fn slug(&self) -> String {
         self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-")
     }
@@ -107,12 +107,12 @@ impl ScenarioContext {
         self.fault_context.cluster.access()
     }
 
-    /// What the cluster has, kept current by watches.
+    /// The watch cache of the cluster's objects.
     pub fn view(&self) -> &View {
         &self.fault_context.view
     }
 
-    /// Hears of what is awaited.
+    /// The receiver of progress reports during waits.
     pub fn progress(&self) -> &dyn Progress {
         self.fault_context.progress.as_ref()
     }
@@ -122,20 +122,20 @@ impl ScenarioContext {
         &self.release.objects
     }
 
-    /// The same objects as the manifests have them: with the images and arguments of the real programs, where stand-ins run.
+    /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.
     ///
     /// # Errors
-    /// They do not render.
+    /// The manifests do not render.
     pub async fn rendered_objects(&self) -> Result<&[Value], Error> {
         Ok(&self.release.system.render().await?.objects)
     }
 
-    /// Custom resources that were not deployed, since nothing defines them.
+    /// Custom resources that were not deployed because their CRD is missing.
     pub fn left_out(&self) -> &[Value] {
         &self.release.system.left_out
     }
 
-    /// What faults act on.
+    /// The context in which faults are injected.
     pub fn fault_context(&self) -> &FaultContext {
         &self.fault_context
     }
@@ -145,24 +145,24 @@ impl ScenarioContext {
         self.emitter.emit(Event::PhaseStarted { scenario: self.name.clone(), phase });
     }
 
-    /// Tells something that the timeline of the scenario shows and that decides nothing.
+    /// Adds an informational note to the scenario timeline.
     pub fn note(&self, text: impl Into<String>) {
         self.emitter.emit(Event::Note { scenario: Some(self.name.clone()), text: text.into() });
     }
 
-    /// Tells something that whoever reads the results has to know.
+    /// Adds a remark that readers of the results need to see.
     pub fn remark(&self, text: impl Into<String>) {
         self.emitter.emit(Event::Remark { text: text.into() });
     }
 
-    /// Reports that something was done to the system which is no fault.
+    /// Reports an action on the system that is not a fault.
     pub fn action(&self, action: &Action) {
         self.is_disturbed.store(true, Ordering::Relaxed);
         self.progress().acted(action);
     }
 
-    /// One of `candidates`, by the seed. They depend on the live system, so they are reported with what was chosen: another
-    /// run may choose another.
+    /// Picks one of `candidates` using the seed. Candidates depend on the live system, so they are reported with the
+    /// choice: another run may pick differently.
     pub fn choose<'a, T>(&self, label: &str, candidates: &'a [T], name: impl Fn(&T) -> String) -> Option<&'a T> {
         let chosen = self.seed.choose(label, candidates)?;
         let names: Vec<String> = candidates.iter().map(&name).collect();
@@ -170,28 +170,28 @@ impl ScenarioContext {
         Some(chosen)
     }
 
-    /// Reports what the seed has chosen, and from what.
+    /// Reports a seeded choice and its candidates.
     pub fn report_choice(&self, chosen: &str, candidates: &[String]) {
         self.note(format!("chosen by the seed: {chosen} of {}", candidates.join(", ")));
     }
 
-    /// Reports how a client fared, from what it recorded.
+    /// Reports a client's per-second statistics from its history.
     pub fn client_series(&self, client: &str, part: &str, history: &History) {
         for series in timeline::series(history, client, part) {
             self.emitter.emit(Event::ClientSeries { scenario: self.name.clone(), series });
         }
     }
 
-    /// Whether no person has confirmed the promise, so that what is seen of it decides nothing.
+    /// Whether the promise is unconfirmed, so that its results do not affect the verdict.
     pub fn is_unconfirmed(&self, promise: &str) -> bool {
         self.contract.is_unconfirmed(promise)
     }
 
-    /// Looks every half second whether something has come to be that cannot be watched, and reports what is there instead.
-    /// What can be watched is awaited with [`View::until`].
+    /// Polls every half second for a condition that cannot be watched, and reports the current state as progress. Use
+    /// [`View::until`] for conditions that can be watched.
     ///
     /// # Errors
-    /// What was last seen when `within` was over.
+    /// `within` elapsed; the error has the last observed state.
     pub async fn poll_until<T, E, F>(
         &self,
         what: &str,
@@ -213,7 +213,7 @@ impl ScenarioContext {
     /// Waits until everything that was deployed is up.
     ///
     /// # Errors
-    /// What was lacking at the deadline, or the job that has failed for good.
+    /// The conditions still unmet at the deadline, or a Job that has failed permanently.
     pub async fn steady_state(&self, deadline: Duration) -> Result<(), Error> {
         let workloads = self.lasting_workloads();
         let condition = |snapshot: &Snapshot| match ready::unmet_conditions(&workloads, snapshot, ready::now()) {
@@ -229,7 +229,8 @@ impl ScenarioContext {
         }
     }
 
-    /// Those that belong to the steady state. A job that may still run does not: it ends sooner or later, and a fault may end it.
+    /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
+    /// may terminate them.
     pub(crate) fn lasting_workloads(&self) -> Vec<Workload> {
         self.workloads.iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
@@ -239,7 +240,7 @@ impl ScenarioContext {
     }
 }
 
-/// Reports what is awaited as events.
+/// Emits progress reports as events.
 pub(crate) struct EventProgress {
     pub emitter: Emitter,
     pub scenario: Option<String>,

@@ -1,4 +1,4 @@
-//! When diagnostics are collected, and what events tell of it.
+//! Collects diagnostics and reports the collected files as events.
 
 use crate::bus::Emitter;
 use crate::excerpt;
@@ -15,10 +15,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// What diagnostics are wanted.
+/// Options for collecting diagnostics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiagnosticsOptions {
-    /// Of scenarios that passed too.
+    /// Also collect for scenarios that passed.
     pub all: bool,
     pub bounds: Bounds,
 }
@@ -29,11 +29,11 @@ impl Default for DiagnosticsOptions {
     }
 }
 
-/// Of diagnostics of one scenario, unless somebody says otherwise.
+/// The default size limit for one scenario's diagnostics.
 pub const DEFAULT_MIB: usize = 64;
 
-/// How long the API may take to tell which namespaces there are, of the time for all.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// The timeout for listing namespaces. Counts towards the overall time limit.
+const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Collects diagnostics into a run's folder.
 #[derive(Clone)]
@@ -46,12 +46,12 @@ pub struct Collector {
     /// The run's folder.
     folder: PathBuf,
     bounds: Bounds,
-    /// Files that the events know.
-    told: Arc<Mutex<BTreeSet<String>>>,
+    /// Files already reported in events.
+    reported: Arc<Mutex<BTreeSet<String>>>,
     versions: BTreeMap<String, String>,
 }
 
-/// What is collected at once.
+/// The destination and limits of one collection.
 pub struct Target<'a> {
     /// Relative to the run's folder.
     pub folder: &'a Path,
@@ -60,7 +60,7 @@ pub struct Target<'a> {
 }
 
 impl Collector {
-    /// Of a run, into its folder.
+    /// A collector that writes to a run's folder.
     pub fn new(
         emitter: Emitter,
         redactor: Redactor,
@@ -69,10 +69,10 @@ impl Collector {
         folder: PathBuf,
         bounds: Bounds,
     ) -> Self {
-        Self { emitter, redactor, system, run, folder, bounds, told: Arc::default(), versions: BTreeMap::new() }
+        Self { emitter, redactor, system, run, folder, bounds, reported: Arc::default(), versions: BTreeMap::new() }
     }
 
-    /// Tells these of the run's programs.
+    /// Sets the program versions to include in diagnostics.
     pub fn with_versions(self, versions: BTreeMap<String, String>) -> Self {
         Self { versions, ..self }
     }
@@ -81,20 +81,20 @@ impl Collector {
         &self.redactor
     }
 
-    /// Of all diagnostics of one scenario.
+    /// The limits for all diagnostics of one scenario.
     pub fn bounds(&self) -> Bounds {
         self.bounds
     }
 
-    /// Where something is that is told relative to the run's folder.
+    /// Resolves a path relative to the run's folder.
     pub(crate) fn path(&self, within: &Path) -> PathBuf {
         self.folder.join(within)
     }
 
-    /// Collects diagnostics. What could not be had is a note, and so is anything else that goes wrong: diagnostics never changes
-    /// a verdict. The bytes that it took.
+    /// Collects diagnostics and returns the number of bytes written. Missing data and other errors become notes:
+    /// diagnostics never change a verdict.
     ///
-    /// Boxed, since scenarios heal in the middle of futures of their own, which have to be sendable.
+    /// Boxed, since scenarios heal faults inside their own futures, which must be `Send`.
     pub fn collect<'a>(&'a self, cluster: &'a dyn Cluster, target: Target<'a>) -> BoxFuture<'a, usize> {
         self.collected(cluster, target).boxed()
     }
@@ -105,13 +105,14 @@ impl Collector {
         let work = async {
             let Some(deployment) = self.system.deployment() else { return Err(Error::harness("no such overlay")) };
             let mut namespaces = namespaces(&self.system);
-            let (began, within) = (Instant::now(), ANSWERS_WITHIN.min(bounds.within / 2));
-            let ours = tokio::time::timeout(within, diagnostics::namespaces_of(cluster.access(), &self.run)).await;
+            let (began, within) = (Instant::now(), LIST_TIMEOUT.min(bounds.within / 2));
+            let run_namespaces =
+                tokio::time::timeout(within, diagnostics::namespaces_of(cluster.access(), &self.run)).await;
             let bounds = Bounds { within: bounds.within.saturating_sub(began.elapsed()), ..bounds };
-            let ours = ours.unwrap_or_else(|_| Err("no answer in time".to_owned()));
-            let unlisted = ours.as_ref().err().map(|why| Missing::new("cannot list namespaces", why));
+            let run_namespaces = run_namespaces.unwrap_or_else(|_| Err("timed out".to_owned()));
+            let unlisted = run_namespaces.as_ref().err().map(|why| Missing::new("cannot list namespaces", why));
             let mut problems: Vec<Missing> = unlisted.into_iter().collect();
-            namespaces.extend(ours.unwrap_or_default());
+            namespaces.extend(run_namespaces.unwrap_or_default());
             let scope = Scope {
                 cluster,
                 deployment,
@@ -122,14 +123,14 @@ impl Collector {
             };
             let collected = diagnostics::collect(scope, &self.folder.join(folder), bounds).await;
             problems.extend(collected.missing);
-            self.tell(folder, scenario, &problems);
+            self.report(folder, scenario, &problems);
             Ok(collected.bytes)
         };
-        // Error is told by the stage.
+        // The stage reports the error.
         stages.stage(Stage::Diagnostics, folder.display().to_string(), work).await.unwrap_or(0)
     }
 
-    /// What is deployed: the contract, the objects as they are applied, and the list of the system's files.
+    /// Saves the deployed system: the contract, the objects as applied, and the list of the system's files.
     pub fn system(&self, objects: &[Value], listing: &str) {
         const FOLDER: &str = "system";
         let folder = self.folder.join(FOLDER);
@@ -141,13 +142,13 @@ impl Collector {
             std::fs::write(folder.join("files.sha256"), listing)
         });
         let problem = written.err().map(|error| Missing::new(format!("cannot write {}", folder.display()), error));
-        self.tell(Path::new(FOLDER), None, problem.as_slice());
+        self.report(Path::new(FOLDER), None, problem.as_slice());
     }
 
-    fn tell(&self, folder: &Path, scenario: Option<&str>, problems: &[Missing]) {
+    fn report(&self, folder: &Path, scenario: Option<&str>, problems: &[Missing]) {
         let scenario = scenario.map(str::to_owned);
-        let mut told = self.told.lock().unwrap_or_else(PoisonError::into_inner);
-        for file in excerpt::files(&self.folder, folder, &mut told) {
+        let mut reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        for file in excerpt::files(&self.folder, folder, &mut reported) {
             self.emitter.emit(Event::DiagnosticsCollected { scenario: scenario.clone(), file });
         }
         for problem in by_reason(problems) {
@@ -157,7 +158,8 @@ impl Collector {
     }
 }
 
-/// What is missing, with one line for each reason: many pods have images without a shell. A file beside the diagnostics lists all.
+/// Groups missing items into one line per reason, since many pods have images without a shell. A file in the
+/// diagnostics lists them all.
 fn by_reason(problems: &[Missing]) -> Vec<String> {
     let mut groups: Vec<(&Missing, usize)> = Vec::new();
     for problem in problems {
@@ -185,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_for_the_same_reason_is_one_line() {
+    fn missing_items_are_grouped_by_reason() {
         let problems = [
             Missing::new("the network as shop/web-a/main sees it", "its image has no shell"),
             Missing::new("no log of shop/db-0/main", "it never started (waiting: no room)"),

@@ -1,5 +1,5 @@
-//! The diagnostics of one scenario: what is collected while a fault is in place, what afterwards, and what pods wrote that
-//! are gone by then. All of it shares one bound.
+//! The diagnostics of one scenario: collections during a fault and after the scenario, and logs of deleted pods. All
+//! share one size limit.
 
 use crate::diagnostics::{Collector, Target};
 use crate::folder::Folder;
@@ -10,17 +10,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// A fault lasts this much longer at the most, so that it can be looked at.
+/// The maximum time by which collecting diagnostics prolongs a fault.
 const DURING_A_FAULT: Duration = Duration::from_secs(20);
 
-/// Where logs of pods are that went while the scenario ran.
-const GONE: &str = "logs/gone";
+/// The folder for logs of pods deleted during the scenario.
+const DELETED_POD_LOGS: &str = "logs/gone";
 
 pub(crate) struct DiagnosticsSession {
     scenario: String,
     folder: PathBuf,
     collector: Collector,
-    /// Of a scenario that passes, too.
+    /// Also collect if the scenario passes.
     all: bool,
     state: Mutex<State>,
 }
@@ -34,7 +34,7 @@ struct State {
 struct ByteBudget(usize);
 
 impl ByteBudget {
-    /// The bounds of a collection that may take a part of what is left.
+    /// The bounds of a collection that may use `1 / part` of the remaining bytes.
     fn bounds(&self, of_all: Bounds, part: usize) -> Bounds {
         let all = self.0 / part;
         Bounds { all, file: of_all.file.min(all), ..of_all }
@@ -45,18 +45,18 @@ impl ByteBudget {
     }
 }
 
-/// Why diagnostics are wanted before a fault is healed: afterwards the cause is gone.
+/// Reasons to collect diagnostics before a fault is healed, while the cause is still visible.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 struct Reasons {
     /// Something looks broken, and nothing was collected since.
     suspicion: bool,
-    /// A fault is in place of which nothing was collected.
+    /// A fault is active, and nothing has been collected during it.
     fault: bool,
     collected: usize,
 }
 
 impl Reasons {
-    /// Where to collect to, if that is wanted: each time somewhere else.
+    /// A new folder name if a collection is due.
     fn take(&mut self, all: bool) -> Option<String> {
         (self.suspicion || (all && self.fault)).then(|| self.next())
     }
@@ -79,7 +79,7 @@ impl DiagnosticsSession {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Something looks broken: it is looked at before the next fault is healed.
+    /// Marks a suspected failure, so that diagnostics are collected before the next fault is healed.
     pub fn suspect(&self) {
         self.state().reasons.suspicion = true;
     }
@@ -88,7 +88,7 @@ impl DiagnosticsSession {
         self.state().reasons.fault = true;
     }
 
-    /// Collects, where that is wanted, what will be gone when the fault is healed.
+    /// Collects diagnostics before a fault is healed, if a collection is due.
     pub async fn before_healing(&self, cluster: &dyn Cluster) {
         let part = self.state().reasons.take(self.all);
         if let Some(part) = part {
@@ -96,19 +96,19 @@ impl DiagnosticsSession {
         }
     }
 
-    /// The scenario broke off with a fault in place.
+    /// Collects diagnostics when the scenario aborts with a fault still active.
     pub async fn broken_off(&self, cluster: &dyn Cluster) {
         let part = self.state().reasons.next();
         self.during(cluster, &part).await;
     }
 
     async fn during(&self, cluster: &dyn Cluster, part: &str) {
-        // What comes afterwards needs room too.
+        // Leave half of the budget for later collections.
         let bounds = Bounds { within: DURING_A_FAULT, ..self.bounds(2) };
         self.collect(cluster, &self.folder.join(part), bounds).await;
     }
 
-    /// Collects when all is over. The folder of everything that was collected.
+    /// Collects diagnostics after the scenario. Returns the folder of all collections.
     pub async fn afterwards(&self, cluster: &dyn Cluster) -> String {
         self.collect(cluster, &self.folder, self.bounds(1)).await;
         self.folder.display().to_string()
@@ -120,7 +120,7 @@ impl DiagnosticsSession {
         self.took(taken);
     }
 
-    /// What is left, or a part of it.
+    /// Bounds for `1 / part` of the remaining budget.
     fn bounds(&self, part: usize) -> Bounds {
         self.state().room.bounds(self.collector.bounds(), part)
     }
@@ -129,20 +129,20 @@ impl DiagnosticsSession {
         self.state().room.take(bytes);
     }
 
-    /// Keeps what a pod wrote that is about to be gone.
-    pub async fn pod_goes(&self, access: &Access, pod: &Pod) {
-        let folder = self.collector.path(&self.folder.join(GONE));
+    /// Saves the logs of a terminating pod.
+    pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
+        let folder = self.collector.path(&self.folder.join(DELETED_POD_LOGS));
         let room = self.bounds(8).file;
         let taken = keep_logs(access, pod, &folder, self.collector.redactor(), room).await;
         self.took(taken);
     }
 
-    /// All went well: what was kept in case it did not is removed. The folder, where something was collected that has been
-    /// told already.
+    /// Removes the precautionary logs after a successful scenario. Returns the folder if a collection has already been
+    /// reported.
     pub fn forget(&self) -> Option<String> {
         let folder = self.collector.path(&self.folder);
-        // What is not there was never kept; folders stay in which there is something else.
-        let _ = std::fs::remove_dir_all(folder.join(GONE));
+        // Errors are expected: a folder may not exist, or may hold other files and must stay.
+        let _ = std::fs::remove_dir_all(folder.join(DELETED_POD_LOGS));
         let _ = std::fs::remove_dir(folder.join("logs"));
         let _ = std::fs::remove_dir(&folder);
         (self.state().reasons.collected > 0).then(|| self.folder.display().to_string())
@@ -154,10 +154,10 @@ mod tests {
     use super::*;
 
     /// What was collected before each heal. `s`: something looks broken, `f`: a fault, `h`: it is healed.
-    fn collected(all: bool, story: &str) -> Vec<String> {
+    fn collected(all: bool, steps: &str) -> Vec<String> {
         let mut reasons = Reasons::default();
         let mut collected = Vec::new();
-        for step in story.chars() {
+        for step in steps.chars() {
             match step {
                 's' => reasons.suspicion = true,
                 'f' => reasons.fault = true,
@@ -183,9 +183,9 @@ mod tests {
     }
 
     #[test]
-    fn what_looks_broken_is_looked_at_once_before_the_fault_is_healed() {
+    fn suspected_failure_is_collected_once_before_healing() {
         let (first, second) = ("during-the-fault", "during-the-fault-2");
-        for (all, story, expected) in [
+        for (all, steps, expected) in [
             (false, "fh", &[][..]),
             (false, "fsh", &[first]),
             // It was seen to be broken before the fault.
@@ -197,7 +197,7 @@ mod tests {
             (true, "ffhh", &[first]),
             (true, "fsh", &[first]),
         ] {
-            assert_eq!(collected(all, story), expected, "{all} {story}");
+            assert_eq!(collected(all, steps), expected, "{all} {steps}");
         }
     }
 }

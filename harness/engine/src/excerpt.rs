@@ -1,4 +1,4 @@
-//! What events tell of files of diagnostics: enough that a report can be read without the run's folder, and not more.
+//! Excerpts of diagnostics files for events: just enough to read a report without the run's folder.
 
 use gauntlet_core::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;
@@ -6,17 +6,17 @@ use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-/// Of one file.
-const OF_FILE: u64 = 24 * 1024;
+/// The excerpt limit for one file, in bytes.
+const FILE_LIMIT: u64 = 24 * 1024;
 
-/// Of one that people look into first, as long as these leave half of everything to the others.
-const OF_IMPORTANT: u64 = 128 * 1024;
+/// The excerpt limit for an important file. Important files get at most half of the total before the others.
+const IMPORTANT_FILE_LIMIT: u64 = 128 * 1024;
 
-/// Of all files of one scenario.
-const OF_ALL: u64 = 1536 * 1024;
+/// The total excerpt limit for one scenario.
+const TOTAL_LIMIT: u64 = 1536 * 1024;
 
-/// Every file below `folder`, which is relative to `run`, in order of their names, but for those that are `known`: they are
-/// then. What cannot be read is told without an excerpt: that it is there is worth knowing.
+/// The files below `folder` (relative to `run`) that are not yet in `known`, sorted by name. Adds them to `known`. An
+/// unreadable file is listed without an excerpt.
 pub(crate) fn files(run: &Path, folder: &Path, known: &mut BTreeSet<String>) -> Vec<DiagnosticsFile> {
     let sized = |path: PathBuf| {
         let bytes = run.join(&path).metadata().map_or(0, |metadata| metadata.len());
@@ -25,31 +25,31 @@ pub(crate) fn files(run: &Path, folder: &Path, known: &mut BTreeSet<String>) -> 
     let news = below(run, folder).into_iter().filter(|path| known.insert(path.display().to_string()));
     let files: Vec<(PathBuf, u64)> = news.map(sized).collect();
     let shares = shares(&files);
-    let told = |((path, bytes), share): ((PathBuf, u64), u64)| {
+    let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
         let (excerpt, cut) = excerpt(&run.join(&path), bytes, share).unwrap_or_else(|_| (String::new(), true));
         DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, cut }
     };
-    files.into_iter().zip(shares).map(told).collect()
+    files.into_iter().zip(shares).map(with_excerpt).collect()
 }
 
-/// How much of each file is told. What matters most gets its share first.
+/// The excerpt size of each file. Important files are allotted first.
 fn shares(files: &[(PathBuf, u64)]) -> Vec<u64> {
     let mut shares = vec![0; files.len()];
-    let mut left = OF_ALL - OF_ALL / 2;
+    let mut left = TOTAL_LIMIT - TOTAL_LIMIT / 2;
     for (share, (_, bytes)) in shares.iter_mut().zip(files).filter(|(_, (path, _))| is_important(path)) {
-        *share = (*bytes).min(OF_IMPORTANT).min(left);
+        *share = (*bytes).min(IMPORTANT_FILE_LIMIT).min(left);
         left -= *share;
     }
-    left += OF_ALL / 2;
+    left += TOTAL_LIMIT / 2;
     for (share, (_, bytes)) in shares.iter_mut().zip(files) {
-        let more = (*bytes).min(OF_FILE).saturating_sub(*share).min(left);
+        let more = (*bytes).min(FILE_LIMIT).saturating_sub(*share).min(left);
         *share += more;
         left -= more;
     }
     shares
 }
 
-/// The summary, what the stores say of themselves, and events and pods as they are.
+/// Whether the file is the summary, a store's status, or a list of events or pods.
 fn is_important(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
     let of_stores = path.parent().and_then(Path::file_name).is_some_and(|folder| folder == "stores");
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_collected_into_a_folder_within_is_told_once() {
+    fn files_in_subfolders_are_reported_once() {
         let run = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(run.path().join("e/during")).unwrap();
         std::fs::write(run.path().join("e/during/a.txt"), "a").unwrap();
@@ -130,10 +130,10 @@ mod tests {
         }
         let files = files(run.path(), Path::new("e"), &mut BTreeSet::new());
         assert_eq!(files.len(), 100);
-        assert!(files.iter().map(|file| file.excerpt.len() as u64).sum::<u64>() <= OF_ALL);
+        assert!(files.iter().map(|file| file.excerpt.len() as u64).sum::<u64>() <= TOTAL_LIMIT);
     }
     #[test]
-    fn what_people_look_into_first_has_a_larger_share_and_leaves_half_to_the_others() {
+    fn important_files_get_larger_excerpts_up_to_half_of_the_total() {
         const KIB: u64 = 1024;
         let of = |files: &[(&str, u64)]| -> Vec<u64> {
             let files: Vec<(PathBuf, u64)> = files.iter().map(|(path, kib)| (path.into(), kib * KIB)).collect();
@@ -154,6 +154,6 @@ mod tests {
         let given = of(&all);
         assert_eq!(given[..7], [128, 128, 128, 128, 128, 128, 24], "half of 1536 is left to the others");
         assert_eq!(given.last(), Some(&24));
-        assert!(given.iter().sum::<u64>() <= OF_ALL / KIB, "{given:?}");
+        assert!(given.iter().sum::<u64>() <= TOTAL_LIMIT / KIB, "{given:?}");
     }
 }

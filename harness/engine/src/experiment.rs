@@ -9,7 +9,7 @@ use gauntlet_core::{Error, Proof};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
-/// What was observed under a fault, and when what happened, in microseconds since 1970.
+/// The observation made during a fault, with timestamps in microseconds since 1970.
 #[derive(Debug, Clone, Copy)]
 pub struct Observed<T> {
     pub seen: T,
@@ -42,7 +42,7 @@ impl ScenarioContext {
     /// As [`ScenarioContext::with_fault`], with several faults at once.
     ///
     /// # Errors
-    /// As there.
+    /// As [`ScenarioContext::with_fault`].
     pub async fn with_faults<F: Fault, T>(
         &self,
         faults: Vec<F>,
@@ -106,7 +106,7 @@ impl ScenarioContext {
     /// Heals a fault and records the proof.
     ///
     /// # Errors
-    /// The fault could not be undone.
+    /// The fault could not be healed.
     pub async fn heal<F: Fault>(&self, ongoing: Ongoing<F>) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         let proof = ongoing.injected.heal().await?;
@@ -116,7 +116,7 @@ impl ScenarioContext {
     }
 }
 
-/// A fault in effect, as a scenario holds it.
+/// A scenario's handle to an active fault.
 #[must_use = "the fault stays until it is healed"]
 pub struct Ongoing<F: Fault> {
     injected: Injected<F>,

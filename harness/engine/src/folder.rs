@@ -1,5 +1,4 @@
-//! Where a run keeps what: its folder of reports, and a record outside of it by which `gauntlet clean` finds what a
-//! dead run left.
+//! A run's files: its report folder, and a separate record by which `gauntlet clean` finds a dead run's leftovers.
 
 use gauntlet_chaos::Journal;
 use gauntlet_core::error::WithContext;
@@ -9,7 +8,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, chown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// `reports/<run-id>/`. Only its owner may look into it, for logs of a deployment tell more than anybody foresees.
+/// `reports/<run-id>/`. Accessible only to its owner, since a deployment's logs may contain sensitive data.
 #[derive(Debug, Clone)]
 pub struct Folder {
     path: PathBuf,
@@ -17,7 +16,7 @@ pub struct Folder {
 
 impl Folder {
     /// # Errors
-    /// It cannot be made.
+    /// The folder cannot be created.
     pub fn create(reports: &Path, run: &RunId) -> Result<Self, Error> {
         let path = reports.join(run.as_str());
         let make = || {
@@ -26,13 +25,13 @@ impl Folder {
             give_to_caller(&path)
         };
         make().map_err(|error| {
-            Error::input(format!("cannot make the folder of reports {}: {error}", path.display()))
-                .hint("name another place with --report DIR")
+            Error::input(format!("cannot create the report folder {}: {error}", path.display()))
+                .hint("choose another folder with --report DIR")
         })?;
         Ok(Self { path })
     }
 
-    /// The folder of a run that has been.
+    /// The folder of a past run.
     pub fn existing(path: PathBuf) -> Self {
         Self { path }
     }
@@ -58,13 +57,13 @@ impl Folder {
         self.path.join("scenarios").join(file_name(name))
     }
 
-    /// Proof of one scenario, relative to the run's folder.
+    /// The diagnostics folder of one scenario, relative to the run's folder.
     pub fn diagnostics(name: &str) -> PathBuf {
         Path::new("diagnostics").join(file_name(name))
     }
 }
 
-/// What `sudo` makes is for the person who called it, and for root.
+/// Under `sudo`, transfers ownership of the folder to the invoking user.
 fn give_to_caller(folder: &Path) -> std::io::Result<()> {
     let id = |name| std::env::var(name).ok().and_then(|id| id.parse::<u32>().ok());
     match (id("SUDO_UID"), id("SUDO_GID")) {
@@ -85,13 +84,13 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// `provider` is the key of what gives the run its clusters; `keep` says that these are to outlive it.
+    /// `provider` is the key of the run's provider; `keep` is whether its clusters are retained.
     ///
     /// # Errors
-    /// It cannot be made.
+    /// The record cannot be created.
     pub fn create(state_dir: &Path, run: &RunId, provider: &str, keep: bool) -> Result<Self, Error> {
         let path = runs(state_dir).join(run.as_str());
-        let doing = || format!("cannot make the record of this run {}", path.display());
+        let doing = || format!("cannot create the run record {}", path.display());
         std::fs::create_dir_all(&path).with_context(doing)?;
         let lock = File::create(path.join("lock")).with_context(doing)?;
         lock.try_lock().with_context(doing)?;
@@ -118,7 +117,7 @@ impl RunRecord {
         self.path.join(KEEP).exists()
     }
 
-    /// Forgets the run, unless it left faults open.
+    /// Removes the record, unless the run left faults unhealed.
     ///
     /// # Errors
     /// The record cannot be read or removed.
@@ -130,7 +129,7 @@ impl RunRecord {
         std::fs::remove_dir_all(path).with_context(|| format!("cannot remove {}", path.display()))
     }
 
-    /// Records of runs that died; holding one keeps others from cleaning after it too.
+    /// Records of dead runs. Each holds its lock, so that no other process cleans up the same run.
     ///
     /// # Errors
     /// The folder of records cannot be read.
@@ -138,7 +137,7 @@ impl RunRecord {
         Ok(entries(state_dir)?.into_iter().filter_map(Self::claim).collect())
     }
 
-    /// Ids of the runs that live.
+    /// Ids of the active runs.
     ///
     /// # Errors
     /// The folder of records cannot be read.
@@ -152,7 +151,7 @@ impl RunRecord {
             .collect())
     }
 
-    /// `None` while its run lives.
+    /// Locks the record; `None` if its run is still active.
     fn claim(path: PathBuf) -> Option<Self> {
         let lock = File::create(path.join("lock")).ok()?;
         match lock.try_lock() {
@@ -164,13 +163,13 @@ impl RunRecord {
     }
 }
 
-/// The file that says whose clusters the run uses.
+/// The file with the key of the run's provider.
 const PROVIDER: &str = "provider";
 
-/// The file that says that clusters are to outlive their run.
+/// The marker file for a run whose clusters are retained.
 const KEEP: &str = "keep";
 
-/// The records there are.
+/// The paths of all run records.
 fn entries(state_dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let runs = runs(state_dir);
     match std::fs::read_dir(&runs) {
@@ -190,7 +189,7 @@ mod tests {
     use gauntlet_chaos::Disturbance;
 
     #[test]
-    fn a_run_is_dead_only_when_nobody_holds_it() {
+    fn run_is_dead_only_when_its_lock_is_released() {
         let state = tempfile::tempdir().unwrap();
         let run = RunId::new(0, 1);
         let record = RunRecord::create(state.path(), &run, "embedded", false).unwrap();
@@ -207,9 +206,9 @@ mod tests {
         let record = RunRecord::create(state.path(), &RunId::new(0, 1), "embedded", false).unwrap();
         let id = record.journal.begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
         record.close().unwrap();
-        let again = RunRecord::dead(state.path()).unwrap().pop().unwrap();
-        again.journal.healed(id).unwrap();
-        again.close().unwrap();
+        let reclaimed = RunRecord::dead(state.path()).unwrap().pop().unwrap();
+        reclaimed.journal.healed(id).unwrap();
+        reclaimed.close().unwrap();
         assert!(RunRecord::dead(state.path()).unwrap().is_empty());
     }
 

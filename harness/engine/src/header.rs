@@ -1,4 +1,4 @@
-//! What is known of a run before it begins: what it is about, and what of it need not be hidden.
+//! The run header, and the public names that are exempt from redaction.
 
 use crate::plan::Planned;
 use crate::rerun::RerunCommand;
@@ -17,7 +17,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// What is said of the run first.
+/// The header of the run's first event.
 pub(crate) fn header(options: &Options) -> RunHeader {
     RunHeader {
         run: options.run.clone(),
@@ -27,7 +27,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         mutant: options.system.mutant.as_deref().map(mutant),
         provider: options.provider.name().to_owned(),
         versions: options.versions.clone(),
-        // How often they will run until something fails, nobody knows.
+        // With `--until-fail` the number of repetitions is not known in advance.
         scenarios: options
             .scenarios
             .iter()
@@ -44,13 +44,13 @@ pub(crate) fn header(options: &Options) -> RunHeader {
     }
 }
 
-/// The name by which `--mutant` knows the folder: that of a scenario and its own.
+/// The `--mutant` name of a folder: `<scenario>/<mutant>`.
 fn mutant(folder: &Path) -> String {
     let names: Vec<_> = folder.iter().map(|part| part.to_string_lossy()).collect();
     names[names.len().saturating_sub(2)..].join("/")
 }
 
-/// Knows nothing yet but what need not be hidden: names of the contract, of the scenarios, and of the command that repeats them.
+/// A redactor with no known secrets yet that exempts names from the contract, the scenarios and the rerun command.
 pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]) -> Redactor {
     let certificates = contract.prerequisites.certificates.iter().map(|certificate| &certificate.secret);
     let secrets = contract.prerequisites.secrets.iter().map(|secret| &secret.name).chain(certificates);
@@ -65,8 +65,8 @@ fn stand_ins(contract: &Contract) -> BTreeMap<String, String> {
     contract.images.iter().filter_map(name).collect()
 }
 
-/// Whether more than the manifests is tried: a program that is the deployment's own, a stand-in that was written to do its work, or stores
-/// of which the contract promises something. Official images alone, such as a Redis beside stand-ins, say nothing of the deployment.
+/// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stand-in, or stores
+/// with promises in the contract. Official images alone, such as a Redis next to stand-ins, do not count.
 fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
     let does_work = |image: &Image| matches!(image.runs, ImageSource::Standin(_) | ImageSource::Image(_));
     let is_replaced = |name: &str| contract.images.iter().any(|image| pattern::matches(&image.name.value, name));
@@ -77,8 +77,8 @@ fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
         || names.any(|name| !is_official(name) && !is_replaced(images::without_tag(name)))
 }
 
-/// What a Secret may hold and is none: names, without which no report could be read, and values of which the contract says
-/// so.
+/// Values that are not secret even if a Secret contains them: names that reports need, and literal values in the
+/// contract.
 fn public(contract: &Contract) -> Vec<String> {
     let workloads = contract.workloads.iter().flat_map(|workload| {
         let name = Some(workload.name.value.clone());
@@ -100,7 +100,7 @@ fn public(contract: &Contract) -> Vec<String> {
     all.chain([contract.name.value.clone()]).collect()
 }
 
-/// What is promised of the overlay, then what is expected of every deployment.
+/// The overlay's promises, followed by the expectations of every deployment.
 fn promised(system: &System) -> Vec<Promised> {
     let contract = &system.contract;
     let judges = system.deployment().map(Deployment::judges).unwrap_or_default();

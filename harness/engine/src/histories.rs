@@ -1,5 +1,5 @@
-//! What clients recorded, as files in a scenario's folder: compressed, since they are long and alike from line to line;
-//! and beside them the inputs of checks.
+//! Client histories and check inputs as files in a scenario's folder. They are compressed, since they are long and
+//! repetitive.
 
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
@@ -14,17 +14,17 @@ use std::fs::OpenOptions;
 use std::io::{Read as _, Write as _};
 use std::path::Path;
 
-/// The file of the inputs, and that of the first version.
+/// The file of check inputs, and its name in schema version 1.
 const INPUTS: &str = "check-inputs.jsonl.gz";
 const QUESTIONS: &str = "questions.jsonl.gz";
 
-/// What clients recorded, by client, with the names of the files in the scenario's folder.
+/// Histories by client, each with its file name in the scenario's folder.
 pub type ClientHistories = BTreeMap<String, (String, History)>;
 
-/// Writes the text of a history. The file's name.
+/// Writes a history and returns the file name.
 ///
 /// # Errors
-/// It cannot be written.
+/// The file cannot be written.
 pub fn write(folder: &Path, client: &str, text: &str) -> Result<String, Error> {
     let name = format!("{client}.jsonl.gz");
     let path = folder.join(&name);
@@ -55,10 +55,10 @@ fn decompressed(path: &Path) -> std::io::Result<String> {
     Ok(text)
 }
 
-/// Saves an input, without what the redactor knows. Each is a member of its own of the compressed file.
+/// Appends a redacted check input, as a separate gzip member.
 ///
 /// # Errors
-/// It cannot be written.
+/// The file cannot be written.
 pub fn save_input(folder: &Path, saved: &SavedInput, redactor: &Redactor) -> Result<(), Error> {
     let path = folder.join(INPUTS);
     let doing = || format!("cannot write {}", path.display());
@@ -69,13 +69,13 @@ pub fn save_input(folder: &Path, saved: &SavedInput, redactor: &Redactor) -> Res
     compressed.and_then(|bytes| file.write_all(&bytes)).with_context(doing)
 }
 
-/// The inputs of a scenario's checks, and the histories that they are about by file.
+/// A scenario's check inputs, and the histories that they refer to, by file name.
 pub type SavedInputs = (Vec<SavedInput>, BTreeMap<String, History>);
 
-/// What was saved of a scenario to check it again; `None` where nothing was.
+/// Loads a scenario's saved inputs for a recheck; `None` if there are none.
 ///
 /// # Errors
-/// It cannot be read.
+/// A file cannot be read.
 pub fn saved_inputs(scenario: &str, folder: &Path) -> Result<Option<SavedInputs>, Error> {
     let Some(path) = [INPUTS, QUESTIONS].map(|name| folder.join(name)).into_iter().find(|path| path.exists()) else {
         return Ok(None);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read_and_is_smaller() {
+    fn history_is_compressed_and_read_back() {
         let folder = tempfile::tempdir().unwrap();
         let text = format!("{LINE}\n").repeat(1000);
         let name = write(folder.path(), "jobs", &text).unwrap();
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_or_damaged_is_named() {
+    fn missing_or_damaged_files_are_named() {
         let folder = tempfile::tempdir().unwrap();
         assert!(saved_inputs("s", folder.path()).unwrap().is_none());
         let redactor = Redactor::default();

@@ -1,27 +1,27 @@
 //! Runs scenarios: one run from its contract to its reports, with every fault journalled and everything cleaned up.
 //!
 //! - [`rerun`]: the commands that repeat a run or a part of it
-//! - [`scenario`]: what a scenario is; [`context`]: what it works with
-//! - `experiment`: its faults, from injecting to recovery; `results`: what it finds
+//! - [`scenario`]: the scenario trait; [`context`]: the scenario context
+//! - `experiment`: faults, from injection to recovery; `results`: recording check results
 //! - `rollout`: waiting for pods to be replaced
-//! - `noticed`: what is noticed in every scenario
+//! - `noticed`: background checks that run in every scenario
 //! - `overload`: whether the machine was too busy for probes to be answered in time
-//! - `outside`: where hosts are reached that are no Services
+//! - `outside`: addresses of Ingress and Gateway hosts
 //! - [`bus`]: events to disk and to their consumers, in one order
-//! - [`diagnostics_session`]: what diagnostics there is of one scenario, and when it is collected
-//! - [`diagnostics`]: collecting it; [`excerpt`]: what events tell of its files
-//! - [`retained`]: why a cluster is still there
+//! - [`diagnostics_session`]: when a scenario's diagnostics are collected
+//! - [`diagnostics`]: collecting them; [`excerpt`]: excerpts of their files for events
+//! - [`retained`]: why a cluster is retained
 //! - [`folder`]: the run's folder of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
-//! - [`release`]: what is deployed of a system, and what takes its place
+//! - [`release`]: the deployed release of a system, and the one to upgrade to
 //! - [`setup`]: from an overlay to a system in its steady state
 //! - [`startup`]: why a system does not come up
-//! - [`histories`]: what clients recorded and the inputs of checks, as files
+//! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
-//! - [`header`]: what is known of a run before it begins
+//! - [`header`]: the run header
 //! - [`worker`]: scenarios one after the other on clusters
-//! - [`recorder`]: what pods and event objects come to be, told while a scenario runs
-//! - [`mod@run`]: the whole
+//! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
+//! - [`mod@run`]: the top-level run
 //! - [`clean`]: healing what dead runs left
 
 pub mod bus;

@@ -1,4 +1,4 @@
-//! The files of a system, by digest: what a repeated run is held against.
+//! Digests of a system's files, against which a rerun is verified.
 
 use gauntlet_core::Error;
 use gauntlet_core::digest;
@@ -6,7 +6,7 @@ use gauntlet_core::error::WithContext;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Deployments broken on purpose are no part of the system; the digest of what is rendered tells which one was used.
+/// Mutants are not part of the system; the digest of the rendered manifests identifies the one that was used.
 const MUTANTS: &str = "mutants";
 
 /// The list of the files in a system's folder, in the form of `sha256sum`. Hidden files, mutants and folders of runs are
@@ -17,7 +17,7 @@ const MUTANTS: &str = "mutants";
 pub fn of(system: &Path) -> Result<String, Error> {
     let mut files = BTreeMap::new();
     if system.as_os_str().is_empty() {
-        // A deployment without a contract has no folder: the digest of what is rendered says everything.
+        // A deployment without a contract has no folder: the digest of the rendered manifests suffices.
         return Ok(digest::listing(&files));
     }
     collect(system, "", &mut files)?;
@@ -29,22 +29,22 @@ fn collect(folder: &Path, within: &str, files: &mut BTreeMap<String, String>) ->
     for entry in std::fs::read_dir(folder).with_context(doing)? {
         let entry = entry.with_context(doing)?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        let (path, told) = (entry.path(), format!("{within}{name}"));
-        if name.starts_with('.') || told == MUTANTS {
+        let (path, relative) = (entry.path(), format!("{within}{name}"));
+        if name.starts_with('.') || relative == MUTANTS {
             continue;
         }
         let kind = entry.file_type().with_context(doing)?;
         if kind.is_dir() {
             if !path.join("events.jsonl").exists() {
-                collect(&path, &format!("{told}/"), files)?;
+                collect(&path, &format!("{relative}/"), files)?;
             }
         } else if kind.is_symlink() && !path.is_file() {
-            // A folder elsewhere, or nothing: what matters of it is in what is rendered.
+            // A link to a folder, or a dangling link: the relevant content is in the rendered manifests.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
-            files.insert(told, digest::of_bytes(target.to_string_lossy().as_bytes()));
+            files.insert(relative, digest::of_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {
             let bytes = std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
-            files.insert(told, digest::of_bytes(&bytes));
+            files.insert(relative, digest::of_bytes(&bytes));
         }
     }
     Ok(())
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn a_folder_that_is_not_there_is_named() {
-        let trouble = of(Path::new("/no/such/system")).unwrap_err();
-        assert!(trouble.message.contains("/no/such/system"), "{trouble}");
+        let error = of(Path::new("/no/such/system")).unwrap_err();
+        assert!(error.message.contains("/no/such/system"), "{error}");
     }
 }

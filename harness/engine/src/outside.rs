@@ -1,7 +1,7 @@
-//! The way in from outside: hosts for which an Ingress or a Gateway was given an address by its controller, and the certificates that
-//! clients are shown there.
+//! External access: the addresses that controllers assigned to Ingress and Gateway hosts, and the certificates served
+//! there.
 //!
-//! - `ingress`, `gateway`: what each of them says of a host
+//! - `ingress`, `gateway`: the lookup of a host in each API
 
 mod gateway;
 mod ingress;
@@ -24,30 +24,30 @@ use std::net::IpAddr;
 /// Namespace and name.
 type Secret = (String, String);
 
-/// How one Ingress or one route lets clients in to a host.
+/// Access to a host through one Ingress or route.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct WayIn {
-    /// Where the controller has published that it is reached.
+    /// The address published by the controller.
     address: Option<String>,
-    /// Those with the certificates for the host. Without any, the controller has one of its own.
+    /// The TLS Secrets for the host. Without any, the controller uses its default certificate.
     secrets: BTreeSet<Secret>,
     /// Why the controller does not serve it.
     denied: Option<String>,
 }
 
-/// What a cluster has that lets clients in.
+/// The cluster's Ingresses, Gateways and routes.
 struct Entrances {
     ingresses: Vec<Value>,
     gateways: Vec<Value>,
-    /// Of HTTP and of gRPC.
+    /// HTTPRoutes and GRPCRoutes.
     routes: Vec<Value>,
 }
 
 impl ScenarioContext {
-    /// Finds out where hosts of Ingresses and Gateways are reached. Those are left out that no controller serves.
+    /// Resolves the addresses of Ingress and Gateway hosts. Drops the endpoints that no controller serves.
     ///
     /// # Errors
-    /// The API does not tell.
+    /// An API request fails.
     pub(crate) async fn find_ways_in(&mut self) -> Result<(), Error> {
         if !self.endpoints.iter().any(Endpoint::is_outside) {
             return Ok(());
@@ -87,7 +87,7 @@ impl ScenarioContext {
         Ok(Entrances { ingresses, gateways, routes })
     }
 
-    /// Objects of a kind that a cluster may not know, and that not everybody may see.
+    /// Lists Gateway API objects. Empty if the CRD is not installed or listing is forbidden.
     async fn of_gateway_api(&self, kind: &str) -> Result<Vec<Value>, Error> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("gateway.networking.k8s.io", "v1", kind));
         let api: Api<DynamicObject> = Api::all_with(self.access().client.clone(), &resource);
@@ -96,7 +96,7 @@ impl ScenarioContext {
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(vec![]),
             Err(kube::Error::Api(status)) if status.code == 403 => {
                 self.remark(format!(
-                    "hosts of Gateways are looked up by DNS alone: you may not list {}",
+                    "hosts of Gateways are looked up by DNS alone: no permission to list {}",
                     resource.plural
                 ));
                 Ok(vec![])
@@ -106,7 +106,7 @@ impl ScenarioContext {
     }
 }
 
-/// Items of a list do not say their kind.
+/// Sets `kind`, which list items lack.
 fn with_kind(object: &DynamicObject, kind: &str) -> Value {
     let mut object = serde_json::to_value(object).unwrap_or_default();
     object["kind"] = kind.into();
@@ -114,8 +114,8 @@ fn with_kind(object: &DynamicObject, kind: &str) -> Value {
 }
 
 impl Entrances {
-    /// The ways to a host by Ingresses and routes. Only where none is for it, Gateways that listen for it count: their certificates are not
-    /// right for a host that an Ingress serves.
+    /// The ways to reach a host through Ingresses and routes. Gateway listeners count only if none matches: their
+    /// certificates do not apply to a host that an Ingress serves.
     fn ways(&self, host: &str) -> Vec<WayIn> {
         let by_ingresses = self.ingresses.iter().filter_map(|ingress| ingress::way(host, ingress));
         let by_routes = gateway::by_routes(host, &self.gateways, &self.routes);
@@ -124,8 +124,8 @@ impl Entrances {
     }
 }
 
-/// The way that clients take: one that is served, at its address, where any certificate for the host may be shown that others of the same
-/// address have. Without any Ingress or Gateway, DNS may know the host.
+/// Picks the first served way that has an address, and accepts the certificates of all served ways with that address.
+/// Without any Ingress or Gateway, falls back to DNS.
 fn choose(host: &str, ways: &[WayIn]) -> Result<WayIn, String> {
     if ways.is_empty() {
         return Ok(WayIn::default());
@@ -140,7 +140,7 @@ fn choose(host: &str, ways: &[WayIn]) -> Result<WayIn, String> {
     denied.cloned().ok_or_else(|| format!("no controller has published an address for {host}"))
 }
 
-/// The certificates in these Secrets. One that is missing has none, as controllers see it.
+/// The certificates in these Secrets. A missing Secret contributes none, as for controllers.
 async fn shown(access: &Access, secrets: &BTreeSet<Secret>) -> Result<ServerCertificate, Error> {
     if secrets.is_empty() {
         return Ok(ServerCertificate::ForHost);

@@ -21,12 +21,12 @@ impl Planned {
         if self.repetition == 1 { name.to_owned() } else { format!("{name}#{}", self.repetition) }
     }
 
-    /// The seed of its repetition: a run of one repetition that is given it makes the same choices.
+    /// The seed of this repetition. A single-repetition run with that seed makes the same choices.
     pub fn repetition_seed(&self, run: Seed) -> Seed {
         if self.repetition == 1 { run } else { Seed::short(run.derive(&format!("repetition {}", self.repetition)).0) }
     }
 
-    /// What all its random choices follow from.
+    /// The seed of the scenario's random choices.
     pub fn seed(&self, run: Seed) -> Seed {
         self.repetition_seed(run).derive(self.scenario.info().name)
     }
@@ -35,13 +35,13 @@ impl Planned {
 /// The selected scenarios, `repeat` times over.
 ///
 /// # Errors
-/// A filter selects nothing, with the name that was probably meant.
+/// A filter matches no scenario; the error suggests the closest name.
 pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -> Result<Vec<Planned>, Error> {
     let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();
     if let Some(filter) = selection.idle_filters(&names).first() {
-        let trouble = Error::input(format!("no scenario matches `{filter}`"));
+        let error = Error::input(format!("no scenario matches `{filter}`"));
         let hint = suggest::sentence(filter, names.iter().copied());
-        return Err(hint.into_iter().fold(trouble, Error::hint).hint("see all of them: gauntlet list"));
+        return Err(hint.into_iter().fold(error, Error::hint).hint("see all of them: gauntlet list"));
     }
     let selected: Vec<&'static dyn Scenario> =
         all.iter().copied().filter(|scenario| selection.selects(scenario.info().name)).collect();
@@ -56,7 +56,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 /// Whether a scenario has something to judge on the deployment.
 ///
 /// # Errors
-/// Why it has not; the scenario is skipped with these words.
+/// The reason why it does not, which becomes the skip message.
 pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), String> {
     if deployment.contract.promises.is_empty() && scenario.needs_contract() {
         return Err("it checks promises of a contract; `gauntlet init` proposes one".to_owned());
@@ -64,13 +64,13 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
     scenario.applies(deployment)
 }
 
-/// The powers that those of the scenarios need that apply to the deployment.
+/// The capabilities needed by the scenarios that apply to the deployment.
 pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
     applying.flat_map(|planned| planned.scenario.info().needs).copied().collect()
 }
 
-/// Why a scenario cannot run on this deployment with these capabilities, all that is missing; `None` when it can.
+/// Why a scenario cannot run on this deployment, including every missing capability; `None` if it can.
 pub fn skip_reason(
     scenario: &dyn Scenario,
     deployment: Deployment<'_>,

@@ -1,5 +1,4 @@
-//! Tells the events what pods come to be and what the cluster records about its objects, and keeps what pods wrote that
-//! go, as long as it lives.
+//! Records pod changes and Kubernetes Events as run events, and saves the logs of terminating pods.
 
 use crate::bus::{Emitter, now_us};
 use crate::context::ScenarioContext;
@@ -8,7 +7,7 @@ use crate::noticed::PodAddresses;
 use crate::noticed::{ServingPods, Warnings};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use gauntlet_cluster::ours::Ours;
+use gauntlet_cluster::namespace_ownership::RunNamespaces;
 use gauntlet_cluster::timeline::{self, Pods};
 use gauntlet_cluster::view::{Snapshot, View, watches};
 use gauntlet_cluster::{Access, ready};
@@ -22,7 +21,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-/// Pods that are about to be gone whose logs are fetched at once.
+/// The maximum number of terminating pods whose logs are fetched concurrently.
 const AT_ONCE: usize = 4;
 
 /// Records until it is stopped.
@@ -32,14 +31,20 @@ pub(crate) struct Recorder {
 }
 
 impl Recorder {
-    /// Of the scenario that is under way.
+    /// Starts recording for the current scenario.
     pub fn start(ctx: &ScenarioContext, namespaces: BTreeSet<String>) -> Self {
         let mut tasks = JoinSet::new();
         let (emitter, access, view) = (ctx.emitter.clone(), ctx.access().clone(), ctx.fault_context.view.clone());
-        let ours = || Ours::of(access.clone(), ctx.run.clone());
+        let run_namespaces = || RunNamespaces::of(access.clone(), ctx.run.clone());
         let warnings = ctx.warnings.clone();
-        tasks.spawn(record_events(emitter.clone(), access.client.clone(), ours(), ctx.name.clone(), warnings));
-        tasks.spawn(record_pods(emitter, view.clone(), ours(), ctx.name.clone()));
+        tasks.spawn(record_events(
+            emitter.clone(),
+            access.client.clone(),
+            run_namespaces(),
+            ctx.name.clone(),
+            warnings,
+        ));
+        tasks.spawn(record_pods(emitter, view.clone(), run_namespaces(), ctx.name.clone()));
         tasks.spawn(count_serving(
             view.clone(),
             ctx.endpoints.clone(),
@@ -56,7 +61,7 @@ impl Recorder {
     }
 }
 
-async fn record_pods(emitter: Emitter, view: Arc<View>, mut ours: Ours, scenario: String) {
+async fn record_pods(emitter: Emitter, view: Arc<View>, mut run_namespaces: RunNamespaces, scenario: String) {
     let mut changes = view.changes();
     let mut before = Pods::new();
     view.complete().await;
@@ -64,7 +69,7 @@ async fn record_pods(emitter: Emitter, view: Arc<View>, mut ours: Ours, scenario
         changes.mark_unchanged();
         let now = timeline::pods(&view.snapshot());
         for seen in timeline::changed(&before, &now) {
-            if ours.has(&seen.namespace).await {
+            if run_namespaces.has(&seen.namespace).await {
                 emitter.emit(Event::PodChanged { scenario: Some(scenario.clone()), seen });
             }
         }
@@ -94,7 +99,7 @@ async fn count_serving(
     }
 }
 
-/// Keeps what pods of the system wrote, as soon as they are seen to go.
+/// Saves the logs of the system's pods as soon as they are terminating.
 async fn keep_logs(
     diagnostics: Arc<DiagnosticsSession>,
     access: Access,
@@ -102,18 +107,18 @@ async fn keep_logs(
     namespaces: BTreeSet<String>,
 ) {
     let mut changes = view.changes();
-    // Within this very task, so that whoever ends it ends all of them.
+    // Fetch within this task, so that aborting it cancels all fetches.
     let free = Semaphore::new(AT_ONCE);
     let (mut known, mut fetching) = (BTreeSet::new(), FuturesUnordered::new());
     view.complete().await;
     loop {
         changes.mark_unchanged();
-        for pod in going(&view.snapshot(), &namespaces, &mut known) {
+        for pod in terminating(&view.snapshot(), &namespaces, &mut known) {
             let (diagnostics, access, free) = (&diagnostics, &access, &free);
             fetching.push(async move {
-                // It is never closed.
+                // The semaphore is never closed.
                 let _place = free.acquire().await;
-                diagnostics.pod_goes(access, &pod).await;
+                diagnostics.save_pod_logs(access, &pod).await;
             });
         }
         tokio::select! {
@@ -123,20 +128,20 @@ async fn keep_logs(
     }
 }
 
-/// Pods in these namespaces that were told to end and are not `known` yet.
-fn going(snapshot: &Snapshot, namespaces: &BTreeSet<String>, known: &mut BTreeSet<String>) -> Vec<Arc<v1::Pod>> {
-    let is_going = |pod: &&Arc<v1::Pod>| {
+/// Terminating pods in these namespaces that are not `known` yet.
+fn terminating(snapshot: &Snapshot, namespaces: &BTreeSet<String>, known: &mut BTreeSet<String>) -> Vec<Arc<v1::Pod>> {
+    let is_terminating = |pod: &&Arc<v1::Pod>| {
         pod.metadata.deletion_timestamp.is_some() && pod.namespace().is_some_and(|of| namespaces.contains(&of))
     };
-    let news = snapshot.pods.iter().filter(is_going).filter(|pod| pod.uid().is_some_and(|uid| known.insert(uid)));
+    let news = snapshot.pods.iter().filter(is_terminating).filter(|pod| pod.uid().is_some_and(|uid| known.insert(uid)));
     news.cloned().collect()
 }
 
-/// What was recorded before is old news: only what a watch brings is told, of the run's own namespaces and of nodes.
+/// Records new Events about the run's namespaces and about nodes. Events that existed before the watch are skipped.
 async fn record_events(
     emitter: Emitter,
     client: Client,
-    mut ours: Ours,
+    mut run_namespaces: RunNamespaces,
     scenario: String,
     warnings: Arc<Mutex<Warnings>>,
 ) {
@@ -148,7 +153,7 @@ async fn record_events(
                 let seen = timeline::event_seen(&event);
                 warnings.lock().unwrap_or_else(PoisonError::into_inner).notice(&event, ready::now());
                 let is_of_node = event.involved_object.kind.as_deref() == Some("Node");
-                if !is_of_node && !ours.has(&seen.namespace).await {
+                if !is_of_node && !run_namespaces.has(&seen.namespace).await {
                     continue;
                 }
                 emitter.emit(Event::KubernetesEvent { scenario: Some(scenario.clone()), seen });
@@ -165,7 +170,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_pod_of_the_system_that_goes_is_seen_once() {
+    fn terminating_pod_is_returned_once() {
         let pod = |namespace: &str, name: &str, deleted: Option<&str>| {
             let metadata = json!({"namespace": namespace, "name": name, "uid": name, "deletionTimestamp": deleted});
             Arc::new(serde_json::from_value(json!({"metadata": metadata})).unwrap())
@@ -175,7 +180,7 @@ mod tests {
         let snapshot = Snapshot { pods, ..Snapshot::default() };
         let mut known = BTreeSet::new();
         let mut names = || -> Vec<String> {
-            let found = going(&snapshot, &["shop".to_owned()].into(), &mut known);
+            let found = terminating(&snapshot, &["shop".to_owned()].into(), &mut known);
             found.iter().map(|pod| pod.name_any()).collect()
         };
         assert_eq!(names(), ["a"]);

@@ -1,4 +1,4 @@
-//! What is deployed of a system on the clusters of one provider, and the release that takes the place of another.
+//! Releases: a system as deployed on one provider's clusters, and upgrades from one release to the next.
 
 use crate::context::ScenarioContext;
 use crate::diagnostics;
@@ -24,7 +24,7 @@ pub struct Release {
     pub(crate) system: System,
     /// Adapted to the provider's clusters.
     pub objects: Vec<Value>,
-    /// Everything that runs pods, also where something else than the manifests creates it.
+    /// All workloads, including those that the manifests do not create directly.
     pub workloads: Arc<[Workload]>,
     /// Its Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
@@ -42,12 +42,12 @@ impl Release {
         Self { workloads: workloads.unwrap_or_default().into(), endpoints, undeclared_ports, system, objects }
     }
 
-    /// The same for a smoke test, which has no time to wait for the end of jobs.
+    /// The release for a smoke test, which does not wait for Jobs to complete.
     pub(crate) fn without_end_of_jobs(self) -> Self {
         Self { workloads: self.workloads.iter().map(Workload::without_end).collect(), ..self }
     }
 
-    /// What scenarios find. Where no contract says that its jobs have to end first, they may still run.
+    /// The workloads as scenarios see them. Without a contract, Jobs may still be running.
     pub(crate) fn workloads_of_scenarios(&self) -> Arc<[Workload]> {
         match self.system.has_promises() {
             true => self.workloads.clone(),
@@ -61,18 +61,18 @@ impl Release {
         Ok(Self::new(system.clone(), objects))
     }
 
-    /// Whether whoever rolls it out deletes what the release before had and this one has not: Helm does, `kubectl apply` does not.
+    /// Whether a rollout prunes objects that only the previous release had: Helm does, `kubectl apply` does not.
     pub async fn replaces_all(&self) -> Result<bool, Error> {
         Ok(matches!(self.system.render().await?.by, Renderer::Helm { .. }))
     }
 }
 
-/// Objects of a system as clusters of the provider run them. Whoever checks tokens there takes those of this process.
+/// A system's objects adapted to the provider's clusters, with token verifiers configured to trust this process's keys.
 pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &System) -> Vec<Value> {
     let objects = provider.adapt(objects, &system.contract.images);
     match (system.deployment(), tokens::own()) {
         (Some(deployment), Ok(keys)) => tokens::trusting(objects, deployment, &keys.published()),
-        // The scenario that needs a token tells why there is none.
+        // A scenario that needs a token reports why there is none.
         _ => objects,
     }
 }
@@ -90,7 +90,7 @@ pub(crate) fn kept(before: &[Endpoint], after: &[Endpoint]) -> Arc<[Endpoint]> {
     kept.collect()
 }
 
-/// These objects; one that the release has too is as the release has it.
+/// These objects, each replaced by the release's version if it has one.
 fn as_released(objects: Vec<Value>, release: &[Value]) -> Vec<Value> {
     let released = |object: Value| {
         let found = release.iter().find(|it| name_of(it) == name_of(&object)).cloned();
@@ -100,18 +100,19 @@ fn as_released(objects: Vec<Value>, release: &[Value]) -> Vec<Value> {
 }
 
 impl ScenarioContext {
-    /// The same, where the contract is looked at as the overlay has it that was deployed first.
+    /// A copy of the context with the contract and overlay of the release that was deployed first.
     #[must_use]
     pub fn before_release(&self) -> Self {
         let System { contract, overlay, .. } = &self.release.system;
         Self { contract: contract.clone(), overlay: overlay.clone(), ..self.clone() }
     }
 
-    /// What a step of the contract applies: the manifests at a path relative to it, adapted to the cluster. The path of the overlay
-    /// stands for the release, and what the release has too is applied as it has it, so that mutants reach every step.
+    /// The objects that a contract step applies: the manifests at a path relative to the contract, adapted to the
+    /// cluster. The overlay's path yields the release, and objects that the release also has are taken from it, so that
+    /// mutants affect every step.
     ///
     /// # Errors
-    /// They do not render.
+    /// The manifests do not render.
     pub async fn objects_of(&self, path: &str) -> Result<Vec<Value>, Error> {
         let release = self.next.as_ref().unwrap_or(&self.release);
         if release.system.known_deployment()?.overlay.path.value == path {
@@ -134,15 +135,15 @@ impl ScenarioContext {
     /// The release that is to take the place of the deployed one.
     ///
     /// # Errors
-    /// The scenario does not begin with a release before.
+    /// The scenario does not start from a previous release.
     pub fn next_release(&self) -> Result<&Arc<Release>, Error> {
         self.next.as_ref().ok_or_else(|| Error::harness("there is no release to upgrade to"))
     }
 
-    /// Creates what a release needs besides its manifests, as far as it is not there.
+    /// Creates the release's missing prerequisites.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request fails.
     pub async fn prepare_release(&self, release: &Release) -> Result<(), Error> {
         let system = &release.system;
         prerequisites::complete(self.access(), &self.run, system.known_deployment()?, &system.folder).await?;
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_step_applies_is_as_the_release_has_it() {
+    fn step_objects_are_taken_from_the_release() {
         let object =
             |name: &str, data: &str| json!({"kind": "ConfigMap", "metadata": {"name": name}, "data": {"a": data}});
         let applied =
@@ -203,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn services_of_both_releases_are_asked_during_an_upgrade() {
+    fn services_of_both_releases_are_probed_during_an_upgrade() {
         let before = [endpoint("web", &["app", "old"], 3), endpoint("db", &["app"], 1), endpoint("gone", &["app"], 1)];
         let after =
             [endpoint("web", &["app", "new"], 2), endpoint("db", &["other"], 1), endpoint("added", &["app"], 1)];

@@ -3,18 +3,18 @@
 use crate::plan::Planned;
 use gauntlet_core::Seed;
 
-/// Options that are given names: of systems, overlays, scenarios and the like.
+/// Options whose values are names: of systems, overlays, scenarios and the like.
 const NAMING: [&str; 7] = ["--system", "--overlay", "--mutant", "--cluster", "--only", "--skip", "--disable"];
 
-/// What the command that repeats a run or a scenario has besides what the run was told.
+/// The parts that a rerun command adds to the original arguments.
 const ADDED: [&str; 5] = ["--expect-digest system=", ",overlay=", "--seed", "--exact", "--only"];
 
-/// What a run was told, as a shell takes it.
+/// A run's arguments, in shell syntax.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RerunCommand {
-    /// What holds for each of its scenarios: `gauntlet run cordum …`, without a seed.
+    /// The part common to all scenarios: `gauntlet run cordum …`, without a seed.
     pub command: String,
-    /// What says which scenarios run, and how often.
+    /// The options that select scenarios and repetitions.
     pub selection: String,
 }
 
@@ -30,7 +30,7 @@ impl RerunCommand {
         format!("{} --seed {} --exact --only {name}", self.command, planned.repetition_seed(seed))
     }
 
-    /// Options, and the names that are given to them: no secrets, whatever a Secret holds.
+    /// The options and their name values, which are never redacted even if a Secret contains them.
     pub(crate) fn names(&self) -> Vec<String> {
         let words: Vec<&str> =
             [&self.command, &self.selection].into_iter().flat_map(|part| part.split_whitespace()).collect();

@@ -1,4 +1,4 @@
-//! What a scenario finds: an event as soon as it is found, and kept for the verdict.
+//! Recording of a scenario's results: each is emitted as an event at once, and kept for the verdict.
 
 use crate::bus::now_us;
 use crate::context::ScenarioContext;
@@ -16,15 +16,15 @@ use gauntlet_core::{Capability, Check, CheckResult, Finding, Metric, Outcome, Su
 use std::time::Duration;
 
 impl ScenarioContext {
-    /// A check of this scenario. Its name stands behind the scenario's in its id and never changes. What is expected of every
-    /// deployment is checked for the promise of the contract that says the same, where one does.
+    /// Creates a check of this scenario. `name` follows the scenario's name in the check id and must stay stable. An
+    /// expectation is attributed to the contract's equivalent promise, if there is one.
     pub fn check(&self, name: &str, promise: &str) -> Check {
         Check::new(self.info.name, name, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Where no person has confirmed the promise, or its failure is accepted, it decides nothing.
-    /// What is switched off is left out. What a stand-in answered on a port that nobody declares is not judged, and a limit that
-    /// an overloaded machine exceeds by little is unknown.
+    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict, and disabled
+    /// expectations are omitted. A stand-in's responses on an undeclared port are not judged, and a limit narrowly
+    /// exceeded on an overloaded machine is unknown.
     pub fn record(&self, result: CheckResult) {
         if self.disabled.contains(&result.check.promise) {
             self.observe(|observations| observations.disabled.insert(result.check.promise));
@@ -43,7 +43,8 @@ impl ScenarioContext {
         self.observe(|observations| observations.checks.push(result));
     }
 
-    /// Why it says nothing of the real program that clients of a Service had answers.
+    /// A finding if a check held only because a stand-in answered on an undeclared port, which says nothing about the
+    /// real program.
     fn answered_by_stand_in(&self, result: &CheckResult) -> Option<Finding> {
         // Pods are ready or not, whatever port they listen on.
         let is_of_answers = result.outcome == Outcome::Held && result.check.id.name() != names::ALWAYS_A_POD;
@@ -65,17 +66,17 @@ impl ScenarioContext {
         self.diagnostics.suspect();
     }
 
-    /// Records that this cluster lacks what the scenario needs, as only a try could tell: it is skipped.
+    /// Skips the scenario because the cluster turned out to lack a capability.
     pub fn lacks(&self, capability: Capability) {
         self.observe(|observations| observations.lacking = Some(capability));
     }
 
-    /// Records that the deployment has nothing that the scenario could try, as only the running one tells: it is skipped.
+    /// Skips the scenario because the running deployment turned out to have nothing for it to test.
     pub fn inapplicable(&self, why: impl Into<String>) {
         self.observe(|observations| observations.inapplicable = Some(why.into()));
     }
 
-    /// Checks what was seen, and records the results. The input is saved, so that it can be checked again.
+    /// Runs a checker on an input and records the results. The input is saved for a recheck.
     pub fn check_input(&self, input: CheckInput) -> Checked {
         self.check_histories(&ClientHistories::new(), input)
     }
@@ -89,7 +90,7 @@ impl ScenarioContext {
         });
         let saved = SavedInput { histories: files.collect(), input };
         if let Err(error) = histories::save_input(&self.folder, &saved, &self.redactor) {
-            self.note(format!("this cannot be checked again: {error}"));
+            self.note(format!("cannot save the input for a recheck: {error}"));
         }
         checked.results.iter().for_each(|result| self.record(result.clone()));
         checked

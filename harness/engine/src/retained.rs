@@ -1,4 +1,4 @@
-//! Why a cluster is still there: a note beside the records of runs, for whoever finds it later.
+//! Notes on why clusters are retained, stored next to the run records.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keep {
     Never,
-    /// Those on which something did not pass.
+    /// Clusters on which a scenario did not pass.
     Failed,
     Always,
 }
 
 impl Keep {
-    /// Whether a cluster stays on which everything went as it should, or did not.
+    /// Whether to retain a cluster; `clean` is whether everything on it went as expected.
     pub fn keeps(self, clean: bool) -> bool {
         match self {
             Self::Never => false,
@@ -29,25 +29,25 @@ fn file(state_dir: &Path, cluster: &str) -> PathBuf {
     state_dir.join("kept").join(cluster)
 }
 
-/// Writes down why a cluster is there, in one line.
+/// Records why a cluster is retained, in one line.
 ///
 /// # Errors
-/// It cannot be written.
+/// The note cannot be written.
 pub fn note(state_dir: &Path, cluster: &str, why: &str) -> Result<(), Error> {
-    let doing = || format!("cannot write down why cluster {cluster} is kept");
+    let doing = || format!("cannot record why cluster {cluster} is retained");
     std::fs::create_dir_all(state_dir.join("kept")).with_context(doing)?;
     std::fs::write(file(state_dir, cluster), why.replace('\n', " ")).with_context(doing)
 }
 
-/// Why a cluster is there; `None` where nobody keeps it.
+/// Why a cluster is retained; `None` if it is not.
 pub fn why(state_dir: &Path, cluster: &str) -> Option<String> {
     std::fs::read_to_string(file(state_dir, cluster)).ok()
 }
 
-/// Everything that is kept, by id, and why.
+/// All retained clusters by id, with their reasons.
 ///
 /// # Errors
-/// It cannot be listed.
+/// The notes cannot be listed.
 pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
     let folder = state_dir.join("kept");
     let entries = match std::fs::read_dir(&folder) {
@@ -58,19 +58,19 @@ pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
     Ok(ids.filter_map(|id| why(state_dir, &id).map(|why| (id, why))).collect())
 }
 
-/// Forgets whatever a run kept, since it is gone.
+/// Removes the notes of a run whose clusters are deleted.
 ///
 /// # Errors
-/// It cannot be listed.
+/// The notes cannot be listed.
 pub fn forget_run(state_dir: &Path, run: &str) -> Result<(), Error> {
     let is_of = |id: &&String| id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'));
     all(state_dir)?.keys().filter(is_of).for_each(|id| forget(state_dir, id));
     Ok(())
 }
 
-/// Forgets a cluster that is gone.
+/// Removes the note of a deleted cluster.
 pub fn forget(state_dir: &Path, cluster: &str) {
-    // What was never noted is forgotten.
+    // The note may not exist.
     let _ = std::fs::remove_file(file(state_dir, cluster));
 }
 
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_kept_is_known_until_it_is_gone() {
+    fn note_is_readable_until_removed() {
         let state = tempfile::tempdir().unwrap();
         assert_eq!(why(state.path(), "a"), None);
         note(state.path(), "a", "drain.quorum failed\nin run r").unwrap();
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_that_is_kept_is_listed_wherever_it_is() {
+    fn all_retained_clusters_are_listed() {
         let state = tempfile::tempdir().unwrap();
         assert!(all(state.path()).unwrap().is_empty());
         for id in ["r1-1-1", "r1-1-2", "r10-1-1"] {

@@ -1,4 +1,4 @@
-//! Waits for pods to be replaced, and no longer than it takes to know that a new one will never have a node.
+//! Waits for a rollout, and fails early when a new pod is permanently unschedulable.
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::ready::is_ready;
@@ -10,12 +10,12 @@ use kube::ResourceExt;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Controllers and the scheduler have made room by then, if they ever will.
+/// Time for controllers and the scheduler to free capacity before a pod counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
 impl ScenarioContext {
-    /// As [`Self::check_steady_state`], after pods were told to be replaced. Real clusters may get further nodes, so that only simulated
-    /// ones are given up early.
+    /// Like [`Self::check_steady_state`], after a rollout was triggered. Fails early only on simulated clusters,
+    /// because real clusters may add nodes.
     pub async fn check_rollout(&self, check: &Check, within: Duration) -> bool {
         tokio::select! {
             is_steady = self.check_steady_state(check, within) => is_steady,
@@ -44,7 +44,7 @@ impl ScenarioContext {
             let until = since.unwrap_or_else(Instant::now) + STUCK_AFTER + longest_min_ready(&snapshot);
             match (timeout_at(until, changes.changed()).await, stuck) {
                 (Err(_), Some(stuck)) => return stuck,
-                // The view has ended, and so will the wait for the steady state.
+                // The view has closed, which also ends the wait for the steady state.
                 (Ok(Err(_)), _) => std::future::pending().await,
                 _ => {}
             }
@@ -56,11 +56,12 @@ impl ScenarioContext {
 struct Unscheduled {
     workload: String,
     pod: String,
-    /// What the scheduler says.
+    /// The scheduler's message.
     message: String,
 }
 
-/// A pod that no node takes while all others are ready or without a node, too: none is about to make room. Pods come with their workload.
+/// Finds an unschedulable pod, provided that all other pods are ready or unschedulable too, so none is about to free
+/// capacity. Each pod is paired with its workload's name.
 fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
     let of = |(workload, pod): &(&str, &Pod)| {
         let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
@@ -73,7 +74,7 @@ fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
     unready?.into_iter().next()
 }
 
-/// A rollout pauses for so long with all pods ready.
+/// The largest `minReadySeconds`: a rollout can pause this long with all pods ready.
 fn longest_min_ready(snapshot: &Snapshot) -> Duration {
     let deployments = snapshot.deployments.iter().filter_map(|it| it.spec.as_ref()?.min_ready_seconds);
     let stateful_sets = snapshot.stateful_sets.iter().filter_map(|it| it.spec.as_ref()?.min_ready_seconds);
@@ -88,7 +89,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_pod_is_stuck_only_while_no_other_starts_or_leaves() {
+    fn a_pod_is_stuck_only_while_no_other_starts_or_terminates() {
         // `r`eady, `s`tarting, `l`eaving, `u`nschedulable
         let pod = |state: char| -> Pod {
             let condition = match state {

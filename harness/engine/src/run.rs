@@ -1,4 +1,4 @@
-//! One run from its contract to its last event.
+//! Executes one run, from rendering the overlay to the last event.
 
 use crate::bus::{Bus, Emitter};
 use crate::diagnostics::{self, Collector};
@@ -31,49 +31,49 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-/// Everything a run needs to know.
+/// The configuration of a run.
 pub struct Options {
     pub run: RunId,
     pub system: System,
     pub provider: Arc<dyn Provider>,
     pub scenarios: Vec<Planned>,
     pub seed: Seed,
-    /// How many clusters at once.
+    /// Number of clusters that run concurrently.
     pub parallel: usize,
-    /// Nodes for the system on each cluster.
+    /// Number of worker nodes per cluster.
     pub workers: Option<u8>,
-    /// Clusters that stay when the run ends.
+    /// Which clusters are retained after the run.
     pub keep: Keep,
-    /// Nothing more is begun once something did not pass.
+    /// Start no further scenario after one has failed or was inconclusive.
     pub until_fail: bool,
-    /// Time is short: scenarios only do their most telling part.
+    /// Smoke test: scenarios run only their most important part.
     pub is_smoke_test: bool,
-    /// A run in which every scenario was skipped ends as if it had passed.
+    /// Exit successfully even if every scenario was skipped.
     pub allow_empty: bool,
     pub folder: Folder,
-    /// Takes out of everything that is told what must not be.
+    /// Removes secrets from all output.
     pub redactor: Redactor,
     pub state_dir: PathBuf,
     pub versions: BTreeMap<String, String>,
-    /// The command that was given.
+    /// The command that started the run.
     pub rerun: RerunCommand,
-    /// What is expected to be deployed.
+    /// The expected digests of the deployment.
     pub expected: Expected,
     pub diagnostics: diagnostics::DiagnosticsOptions,
-    /// What the figures are held against when everything is judged.
+    /// The baseline that metrics are compared with at the end of the run.
     pub baseline: Option<Baseline>,
 }
 
-/// What the workers of a run share.
+/// State shared by the workers of a run.
 pub(crate) struct Shared {
     pub options: Options,
     pub origin: Origin,
     pub release: Arc<Release>,
-    /// What is deployed first where that is to be upgraded.
+    /// The previous release, which upgrade scenarios deploy first.
     pub previous: Option<Arc<Release>>,
-    /// Its objects as the overlay has them, before they were adapted to the provider's clusters, with those that no cluster takes.
+    /// The overlay's objects before they were adapted to the provider, including those that are never applied.
     pub rendered: Vec<Value>,
-    /// Capabilities that its scenarios need.
+    /// Capabilities that the run's scenarios need.
     pub needs: BTreeSet<Capability>,
     pub emitter: Emitter,
     pub collector: Collector,
@@ -87,18 +87,18 @@ struct State {
     queue: VecDeque<Planned>,
     verdicts: Vec<Verdict>,
     measured: Vec<Measurement>,
-    /// Nothing else is tried.
+    /// If set, no further scenario runs.
     given_up: Option<GivenUp>,
     left_something: bool,
 }
 
-/// Why no further scenario is tried.
+/// Why the remaining scenarios are not run.
 pub(crate) enum GivenUp {
-    /// The set-up does not work.
+    /// Setup failed with an error.
     Error(Error),
     /// The deployment does not come up.
     NotStarted,
-    /// A cluster has ended by itself: whatever ended it would end another.
+    /// A cluster terminated unexpectedly. The same cause would terminate the next one.
     ClusterEnded(Error),
 }
 
@@ -111,7 +111,7 @@ impl Shared {
         self.state().queue.pop_front()
     }
 
-    /// The verdict of every scenario that is still to run, where nothing more is to be tried.
+    /// The verdict for all remaining scenarios if the run was interrupted or aborted.
     pub fn why_not(&self) -> Option<Verdict> {
         if self.interrupted.is_cancelled() {
             return Some(Verdict::error("interrupted before it started"));
@@ -119,11 +119,11 @@ impl Shared {
         self.state().given_up.as_ref().map(|why| match why {
             GivenUp::Error(error) => Verdict::error(format!("the system could not be set up: {error}")),
             GivenUp::NotStarted => Verdict::Skipped { reason: SkipReason::NotStarted },
-            GivenUp::ClusterEnded(error) => Verdict::error(format!("not tried any more: {error}")),
+            GivenUp::ClusterEnded(error) => Verdict::error(format!("not run: {error}")),
         })
     }
 
-    /// Whether the run was to end when a scenario did not pass, and one did not.
+    /// Whether `until_fail` is set and a scenario has failed or was inconclusive.
     pub fn is_stopped(&self) -> bool {
         let open = |verdict: &Verdict| matches!(verdict, Verdict::Failed | Verdict::Inconclusive { .. });
         self.options.until_fail && self.state().verdicts.iter().any(open)
@@ -137,12 +137,12 @@ impl Shared {
         self.options.system.deployment().map_or(Ok(()), |deployment| plan::applies(planned.scenario, deployment))
     }
 
-    /// The results of a scenario that the manifests decide.
+    /// The results of a scenario that only checks the manifests.
     pub fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
         planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered)
     }
 
-    /// Ends trying. Whether nobody had done so before.
+    /// Aborts the run. Returns whether this was the first call.
     pub fn give_up(&self, why: GivenUp) -> bool {
         let mut state = self.state();
         let is_first = state.given_up.is_none();
@@ -154,7 +154,7 @@ impl Shared {
         self.state().left_something = true;
     }
 
-    /// Keeps a verdict, and metrics where it says that they can be relied on.
+    /// Records a verdict, and the metrics if the scenario passed or failed.
     pub fn judged(&self, scenario: &str, verdict: Verdict, metrics: &[Metric]) {
         let mut state = self.state();
         if matches!(verdict, Verdict::Passed(_) | Verdict::Failed) {
@@ -163,8 +163,8 @@ impl Shared {
         state.verdicts.push(verdict);
     }
 
-    /// Holds the figures against those of earlier runs. A regression that is to fail the run is like a broken promise.
-    fn held_against(&self, baseline: &Baseline, exit: ExitCode) -> ExitCode {
+    /// Compares the metrics with the baseline. A failing regression gives the same exit code as a broken promise.
+    fn compare_with_baseline(&self, baseline: &Baseline, exit: ExitCode) -> ExitCode {
         let comparison = baseline.against(&self.state().measured);
         let failed = comparison.has_failed() && matches!(exit, ExitCode::Passed | ExitCode::Inconclusive);
         self.emitter.emit(Event::BaselineCompared(comparison));
@@ -173,7 +173,7 @@ impl Shared {
 
     fn exit(&self) -> ExitCode {
         let state = self.state();
-        let open = state.left_something || is_in_vain(&state.verdicts, self.options.allow_empty);
+        let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
         let exit = ExitCode::of(&state.verdicts, open, self.interrupted.is_cancelled());
         match (&state.given_up, exit) {
             (Some(GivenUp::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
@@ -182,15 +182,15 @@ impl Shared {
     }
 }
 
-/// Whether a run judged nothing, and nobody said that it may.
-fn is_in_vain(verdicts: &[Verdict], allow_empty: bool) -> bool {
+/// Whether the run judged nothing and `allow_empty` is not set.
+fn is_disallowed_empty_run(verdicts: &[Verdict], allow_empty: bool) -> bool {
     judged_nothing(verdicts) && !allow_empty
 }
 
-/// Runs to the end, whatever happens on the way. Cancelling `interrupted` ends it early, cleaned up and reported.
+/// Executes a run. Cancelling `interrupted` stops it early; it is still cleaned up and reported.
 ///
 /// # Errors
-/// The run could not even begin to be recorded.
+/// Recording the run could not be started, or a report could not be written.
 pub async fn run(
     mut options: Options,
     consumers: Vec<Box<dyn Consumer>>,
@@ -209,8 +209,8 @@ pub async fn run(
     if interrupted.is_cancelled() {
         emitter.emit(Event::Interrupted);
     }
-    if let Err(trouble) = record.close() {
-        emitter.emit(Event::Error { stage: Stage::Cleanup, message: trouble.message, hints: trouble.hints });
+    if let Err(error) = record.close() {
+        emitter.emit(Event::Error { stage: Stage::Cleanup, message: error.message, hints: error.hints });
     }
     emitter.emit(Event::RunFinished { exit, took_ms: elapsed_ms(started) });
     let problems = bus.close();
@@ -220,7 +220,8 @@ pub async fn run(
     Err(Error::harness(format!("the run ended ({exit:?}), but its reports are incomplete: {}", problems.join("; "))))
 }
 
-/// Tells what is deployed and what is not as expected. `None` where it could not be taken.
+/// Computes and emits the deployment's digest and how it differs from the expected one. `None` if it cannot be
+/// computed.
 fn digest(
     emitter: &Emitter,
     listing: &Result<String, Error>,
@@ -234,14 +235,14 @@ fn digest(
             emitter.emit(Event::DeploymentDigest { digest: digest.clone(), differs });
             Some(digest)
         }
-        Err(trouble) => {
-            emitter.emit(Event::Note { scenario: None, text: format!("no digest of the system: {trouble}") });
+        Err(error) => {
+            emitter.emit(Event::Note { scenario: None, text: format!("no digest of the system: {error}") });
             None
         }
     }
 }
 
-/// What the provider's clusters do not take of a deployment, by kind.
+/// A remark that counts, by kind, the objects that the provider omits.
 fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<String> {
     let count = |objects: &[Value]| {
         let mut kinds: BTreeMap<String, usize> = BTreeMap::new();
@@ -256,10 +257,11 @@ fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<String> {
         (missing > 0).then(|| format!("{missing} {kind}"))
     });
     let missing: Vec<String> = missing.collect();
-    (!missing.is_empty()).then(|| format!("left out, as they have no effect on this cluster: {}", missing.join(", ")))
+    (!missing.is_empty())
+        .then(|| format!("omitted because they have no effect on this cluster: {}", missing.join(", ")))
 }
 
-/// What pods ask of nodes and the provider's clusters do not have, so that they run on any.
+/// A remark that lists the node constraints that were removed because the provider's nodes cannot satisfy them.
 fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<String> {
     let asked = |objects: &[Value]| -> BTreeSet<String> {
         objects.iter().flat_map(|object| place_anywhere(&mut object.clone())).collect()
@@ -269,27 +271,27 @@ fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<String> {
     (!missing.is_empty()).then(|| format!("no node of this cluster has {}: pods run without it", missing.join(", ")))
 }
 
-/// Where a key of this run checks tokens, so that clients can have valid ones.
+/// A remark that lists the ConfigMaps in which this run's key verifies tokens, so that clients can get valid ones.
 fn own_keys(objects: &[Value]) -> Option<String> {
     let changed = tokens::changed(objects, &tokens::own().ok()?.published());
     let places = (!changed.is_empty()).then(|| changed.join(", "))?;
     Some(format!(
-        "tokens are checked with a key of this run, since only the issuer could sign others: it is in ConfigMap {places}, in place of the \
-         address of the issuer's keys"
+        "tokens are verified with a key generated for this run, since only the issuer can sign real ones: in ConfigMap {places} it replaces the \
+         URL of the issuer's keys"
     ))
 }
 
-/// What scenarios would stumble over: workloads that the contract has and the overlay has not, or not so. `None` where they fit.
+/// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
 fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<String> {
     let misfits = conformance::misfits(deployment, rendered).into_iter();
-    let told = misfits.map(|(name, PropertyDifference { property, expected, found })| {
+    let differences = misfits.map(|(name, PropertyDifference { property, expected, found })| {
         format!("{name} ({property}: {found}, promised {expected})")
     });
-    let told: Vec<String> = told.collect();
-    (!told.is_empty()).then(|| format!("the overlay is not as the contract says: {}", told.join(", ")))
+    let differences: Vec<String> = differences.collect();
+    (!differences.is_empty()).then(|| format!("the overlay does not match the contract: {}", differences.join(", ")))
 }
 
-/// Runs the scenarios, with everything that is told of them between the first event and the last.
+/// Runs the scenarios and emits all events between the run's first and last.
 async fn execute(
     mut options: Options,
     origin: Origin,
@@ -300,7 +302,7 @@ async fn execute(
     let stages = Stages { emitter };
     let listing = listing::of(&options.system.folder);
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
-    let (objects, rendered, trouble) = match render.await {
+    let (objects, rendered, setup_error) = match render.await {
         Ok(rendered) => {
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
             let images = release::others(&rendered.objects, &options.versions);
@@ -327,7 +329,7 @@ async fn execute(
             }
             (objects, [rendered.objects.as_slice(), &options.system.left_out].concat(), None)
         }
-        Err(trouble) => (vec![], vec![], Some(trouble)),
+        Err(setup_error) => (vec![], vec![], Some(setup_error)),
     };
     options.system = options.system.with_containers(&objects);
     options.redactor.learn(&objects);
@@ -340,12 +342,12 @@ async fn execute(
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
     let workers = options.parallel.clamp(1, options.scenarios.len().max(1));
     let queue = options.scenarios.iter().copied().collect();
-    let (previous, trouble) = match (&options.system.previous, trouble) {
+    let (previous, setup_error) = match (&options.system.previous, setup_error) {
         (Some(previous), None) => match Release::before(previous, options.provider.as_ref()).await {
             Ok(release) => (Some(Arc::new(release)), None),
             Err(error) => (None, Some(error)),
         },
-        (_, trouble) => (None, trouble),
+        (_, setup_error) => (None, setup_error),
     };
     previous.iter().for_each(|release| options.redactor.learn(&release.objects));
     let release = Release::new(options.system.clone(), objects);
@@ -361,11 +363,11 @@ async fn execute(
         collector,
         journal,
         interrupted,
-        state: Mutex::new(State { queue, given_up: trouble.map(GivenUp::Error), ..State::default() }),
+        state: Mutex::new(State { queue, given_up: setup_error.map(GivenUp::Error), ..State::default() }),
     });
     futures::future::join_all((1..=workers).map(|worker| worker::work(shared.clone(), worker))).await;
     let exit = shared.exit();
-    shared.options.baseline.as_ref().map_or(exit, |baseline| shared.held_against(baseline, exit))
+    shared.options.baseline.as_ref().map_or(exit, |baseline| shared.compare_with_baseline(baseline, exit))
 }
 
 #[cfg(test)]
@@ -376,7 +378,7 @@ mod tests {
     #[test]
     fn a_run_that_judged_nothing_is_green_only_where_that_is_allowed() {
         let skipped = [Verdict::Skipped { reason: SkipReason::Stopped }];
-        let code = |allow_empty| ExitCode::of(&skipped, is_in_vain(&skipped, allow_empty), false);
+        let code = |allow_empty| ExitCode::of(&skipped, is_disallowed_empty_run(&skipped, allow_empty), false);
         assert_eq!([code(false), code(true)], [ExitCode::Inconclusive, ExitCode::Passed]);
     }
 
@@ -389,10 +391,10 @@ mod tests {
     }
 
     #[test]
-    fn what_a_cluster_does_not_take_is_named() {
+    fn omitted_objects_are_listed_by_kind() {
         let objects = ["Service", "RuntimeClass", "Service", "RuntimeClass"].map(|kind| json!({"kind": kind}));
         assert_eq!(left_out(&objects, &objects), None);
         let text = left_out(&objects, &objects[..1]).unwrap();
-        assert_eq!(text, "left out, as they have no effect on this cluster: 2 RuntimeClass, 1 Service");
+        assert_eq!(text, "omitted because they have no effect on this cluster: 2 RuntimeClass, 1 Service");
     }
 }

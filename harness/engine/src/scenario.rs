@@ -1,4 +1,4 @@
-//! What a scenario is.
+//! The [`Scenario`] trait.
 
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
@@ -10,23 +10,23 @@ use serde_json::Value;
 pub trait Scenario: RunBoxed + Send + Sync {
     fn info(&self) -> Info;
 
-    /// Whether the deployment has what this is about.
+    /// Checks whether this scenario applies to the deployment.
     ///
     /// # Errors
-    /// Why it does not apply; the scenario is skipped with these words.
+    /// The reason why it does not apply, which becomes the skip message.
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String>;
 
-    /// Whether it checks what only a contract can promise. Others judge also deployments that have none.
+    /// Whether the scenario needs a contract. Other scenarios also run on plain manifests.
     fn needs_contract(&self) -> bool {
         true
     }
 
-    /// Whether it is a part of the smoke test: quick, and most deployments that are broken fail it.
+    /// Whether the scenario is part of the smoke test: it is quick, and most broken deployments fail it.
     fn is_smoke_test(&self) -> bool {
         false
     }
 
-    /// Whether runs of manifests without a contract leave it out unless it is asked for: they are to end within minutes.
+    /// Whether runs without a contract, which should finish within minutes, omit the scenario unless it is selected.
     fn takes_long(&self) -> bool {
         false
     }
@@ -36,21 +36,21 @@ pub trait Scenario: RunBoxed + Send + Sync {
         false
     }
 
-    /// Whether it only looks at the deployment as it is: it injects no fault, and replaces and loads no pod.
+    /// Whether the scenario only observes the deployment: it injects no fault, and replaces and loads no pod.
     fn disturbs_nothing(&self) -> bool {
         false
     }
 
-    /// What the rendered manifests alone decide. A scenario that returns results needs no cluster and is never run on one.
+    /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.
     fn check_manifests(&self, _deployment: Deployment<'_>, _objects: &[Value]) -> Option<Vec<CheckResult>> {
         None
     }
 
-    /// Runs it. What is seen goes into the context, and the verdict follows from it. The system is in its steady state when
-    /// this begins. Faults still open when it ends are healed by the engine.
+    /// Runs the scenario. Observations are recorded in the context and determine the verdict. The system starts in its
+    /// steady state. The engine heals faults that are still open at the end.
     ///
     /// # Errors
-    /// What keeps it from being judged. A broken promise is no error but a result.
+    /// The scenario could not be judged. A broken promise is a result, not an error.
     fn run(&self, ctx: &ScenarioContext) -> impl Future<Output = Result<(), Error>> + Send
     where
         Self: Sized;

@@ -1,4 +1,4 @@
-//! From an overlay to a system in its steady state on a cluster of its own.
+//! Deploys an overlay on a new cluster and waits for its steady state.
 
 use crate::bus::Emitter;
 use crate::context::EventProgress;
@@ -12,7 +12,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Access, Cluster, Provider, apply, lost, prerequisites, render};
+use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites, render};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::{self, Accepted};
 use gauntlet_core::event::{Event, Stage};
@@ -27,7 +27,7 @@ use std::time::Instant;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
-/// What is deployed, and from where.
+/// The system under test and the location of its manifests.
 #[derive(Clone)]
 pub struct System {
     pub contract: Arc<Contract>,
@@ -36,15 +36,15 @@ pub struct System {
     pub overlay: String,
     /// A kustomization to deploy in place of the overlay's own: the overlay broken in one way.
     pub mutant: Option<PathBuf>,
-    /// What a reader has to know of how it is deployed, a sentence each.
+    /// Remarks for the report about how the system is deployed, one sentence each.
     pub remarks: Vec<String>,
-    /// Failures that decide nothing.
+    /// Accepted failures, which do not affect verdicts.
     pub accepted: Arc<[Accepted]>,
-    /// Ids of what is expected of every deployment and not of this one.
+    /// Ids of the expectations that are disabled for this system.
     pub disabled: Arc<BTreeSet<String>>,
-    /// Custom resources of the manifests that no cluster takes, since nobody defines them.
+    /// Custom resources that are not applied because their CRD is missing.
     pub left_out: Vec<Value>,
-    /// The release that it is to be rolled out over.
+    /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
     pub is_previous_implied: bool,
@@ -72,7 +72,7 @@ impl System {
         }
     }
 
-    /// The same, where the contract has for each workload of these objects the container that does its work.
+    /// Fills in the main container of each workload for which the contract names none.
     #[must_use]
     pub(crate) fn with_containers(self, objects: &[Value]) -> Self {
         let manifests = Manifest::rendered(objects);
@@ -93,7 +93,7 @@ impl System {
         Self { overlay: overlay.to_owned(), mutant: None, previous: None, rendered, ..self.clone() }
     }
 
-    /// Accepts the failures that the contract accepts on that day, and the `given` ones besides.
+    /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
     #[must_use]
     pub fn accepting(mut self, today: &str, given: Vec<Accepted>) -> Self {
         let (of_contract, ended) = self.deployment().map(|it| it.accepted(today)).unwrap_or_default();
@@ -102,19 +102,19 @@ impl System {
         self
     }
 
-    /// Does not judge these expectations, nor those that the contract switches off.
+    /// Disables these expectations in addition to those that the contract disables.
     #[must_use]
     pub fn without(mut self, expectations: &[String]) -> Self {
         let of_contract = self.disabled.iter().cloned();
         self.disabled = Arc::new(of_contract.chain(expectations.iter().cloned()).collect());
         if !self.disabled.is_empty() {
             let all: Vec<&str> = self.disabled.iter().map(String::as_str).collect();
-            self.remarks.push(format!("not judged, since it is switched off: {}", all.join(", ")));
+            self.remarks.push(format!("disabled, so not judged: {}", all.join(", ")));
         }
         self
     }
 
-    /// These results as they count: failures that are accepted decide nothing, and what is switched off is left out.
+    /// Builds observations from results: marks accepted failures and omits disabled expectations.
     pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
         let is_disabled = |result: &CheckResult| self.disabled.contains(&result.check.promise);
         let (disabled, judged): (Vec<CheckResult>, Vec<CheckResult>) = results.into_iter().partition(is_disabled);
@@ -125,8 +125,8 @@ impl System {
         }
     }
 
-    /// The same with what runs for its images: where a cluster pulls them the images themselves, and elsewhere this machine's programs
-    /// in place of stand-ins, as far as the contract names them.
+    /// Chooses what runs for each image: the image itself if the cluster pulls images, otherwise this machine's
+    /// programs in place of stand-ins, where the contract names them.
     #[must_use]
     pub(crate) fn with_programs(&self, pulls_images: bool) -> Self {
         let changed = if pulls_images { programs::with_pulled } else { programs::with_own };
@@ -141,14 +141,14 @@ impl System {
         Self { remarks, rendered, ..Self::new(contract, PathBuf::new(), overlay, None) }
     }
 
-    /// The same with other objects.
+    /// A copy of the system with different objects.
     #[must_use]
     pub fn with_objects(&self, objects: Vec<Value>, by: Renderer) -> Self {
         let rendered = Arc::new(OnceCell::new_with(Some(Rendered { objects, by })));
         Self { rendered, previous: None, ..self.clone() }
     }
 
-    /// Its objects, where they are rendered by now.
+    /// The rendered objects; empty before rendering.
     pub(crate) fn known_objects(&self) -> &[Value] {
         self.rendered.get().map_or(&[], |rendered| &rendered.objects)
     }
@@ -157,7 +157,7 @@ impl System {
         self.contract.deployment(Some(&self.overlay))
     }
 
-    /// Whether a contract says what it is held to, such as that its jobs end before it is used.
+    /// Whether the contract has any promises, such as that jobs complete before the system is used.
     pub(crate) fn has_promises(&self) -> bool {
         !self.contract.promises.is_empty()
     }
@@ -171,11 +171,11 @@ impl System {
         self.deployment().ok_or_else(|| Error::input(format!("no overlay is called `{}`", self.overlay)))
     }
 
-    /// What is to be deployed. It is rendered once, so that what a user has agreed to is what is deployed, whatever changes
-    /// in the folder meanwhile.
+    /// Renders the overlay. The result is cached, so that exactly what the user confirmed is deployed even if the
+    /// folder changes.
     ///
     /// # Errors
-    /// It does not render, or an object has no name.
+    /// Rendering failed, or an object has no name.
     pub async fn render(&self) -> Result<&Rendered, Error> {
         let rendered = self.rendered.get_or_try_init(|| self.render_now()).await?;
         all_named(&rendered.objects).map(|()| rendered)
@@ -191,16 +191,16 @@ impl System {
     }
 }
 
-/// Nothing is started for an overlay in which there is nothing.
+/// Rejects an empty overlay before any cluster is started.
 fn with_objects(overlay: &str, rendered: Rendered) -> Result<Rendered, Error> {
     if rendered.objects.is_empty() {
         let error = Error::input(format!("the overlay {overlay} has no objects ({})", rendered.by));
-        return Err(error.hint("name the folder of the manifests as its `path` in the contract"));
+        return Err(error.hint("set the overlay's `path` in the contract to the folder of the manifests"));
     }
     Ok(rendered)
 }
 
-/// Nothing is started for objects that cannot be applied on any cluster.
+/// Rejects objects without a name before any cluster is started.
 fn all_named(objects: &[Value]) -> Result<(), Error> {
     match objects.iter().find(|object| object["metadata"]["name"].as_str().is_none_or(str::is_empty)) {
         Some(nameless) => Err(Error::input(format!("{}: {WITHOUT_NAME}", apply::name_of(nameless)))),
@@ -216,14 +216,14 @@ pub struct Deployed {
     pub used: bool,
 }
 
-/// Tells when a stage begins and ends, and what went wrong in it.
+/// Emits the start, finish and error events of stages.
 pub struct Stages<'a> {
     pub emitter: &'a Emitter,
 }
 
 impl Stages<'_> {
     /// # Errors
-    /// What the stage's work came to, told to the events too.
+    /// The error of `work`, which is also emitted as an event.
     pub async fn stage<T>(
         &self,
         stage: Stage,
@@ -237,10 +237,10 @@ impl Stages<'_> {
                 self.emitter.emit(Event::StageFinished { stage, took_ms: elapsed_ms(started) });
                 Ok(value)
             }
-            Err(trouble) => {
-                let (message, hints) = (trouble.message.clone(), trouble.hints.clone());
+            Err(error) => {
+                let (message, hints) = (error.message.clone(), error.hints.clone());
                 self.emitter.emit(Event::Error { stage, message, hints });
-                Err(trouble)
+                Err(error)
             }
         }
     }
@@ -252,26 +252,26 @@ pub(crate) fn elapsed_ms(started: Instant) -> u64 {
 
 /// Deploys a system on a cluster of its own.
 pub struct Deployer<'a> {
-    /// The scenario that it is for.
+    /// Name of the scenario that the cluster is for.
     pub scenario: &'a str,
     pub provider: &'a dyn Provider,
     pub release: &'a Release,
-    /// Its zones are to have several nodes each.
+    /// Group the nodes into zones of several nodes each.
     pub has_zones: bool,
-    /// The user has said how many nodes there are.
+    /// The user set the number of nodes.
     pub has_given_size: bool,
     pub run: &'a str,
     pub emitter: &'a Emitter,
     pub collector: &'a Collector,
-    /// Where diagnostics goes when something fails after the cluster is up, relative to the run's folder.
+    /// Folder for diagnostics if something fails after the cluster is up, relative to the run's folder.
     pub diagnostics: &'a Path,
     pub interrupted: &'a CancellationToken,
 }
 
-/// A deployment that did not come to its end.
+/// A failed deployment.
 pub struct Failed {
     pub cause: NotUp,
-    /// The cluster, where it is to be kept.
+    /// The cluster, if it is retained.
     pub kept: Option<Arc<dyn Cluster>>,
 }
 
@@ -282,15 +282,16 @@ impl From<Error> for Failed {
 }
 
 impl Deployer<'_> {
-    /// Brings up a cluster and the system on it. When something fails after the cluster is up, its diagnostics are
-    /// collected and the cluster is taken down, unless it is to be kept.
+    /// Launches a cluster and deploys the system on it. If something fails after the cluster is up, diagnostics are
+    /// collected and the cluster is deleted, unless it is retained.
     ///
     /// # Errors
     /// The first stage that failed, or the interruption.
     pub async fn deploy(&self, wanted: ClusterSpec) -> Result<Deployed, Failed> {
         let stages = Stages { emitter: self.emitter };
         let keep = wanted.detached;
-        // Not broken off from here: only a launch itself knows what there is of it to be undone, so it is told.
+        // Not cancelled from here: only the provider knows what to clean up, so the spec passes it the cancellation
+        // token.
         let detail = format!("{} {}", self.provider.name(), wanted.id);
         let launched = stages.stage(Stage::Cluster, detail, self.provider.launch(wanted)).await?;
         let cluster: Arc<dyn Cluster> = Arc::from(launched);
@@ -305,12 +306,12 @@ impl Deployer<'_> {
             self.emitter.emit(Event::Note { scenario: None, text });
         }
         let view = Arc::new(View::of(cluster.access()));
-        let told = EventProgress { emitter: self.emitter.clone(), scenario: None };
+        let progress = EventProgress { emitter: self.emitter.clone(), scenario: None };
         let installed = tokio::select! {
             installed = self.install(&stages, cluster.as_ref(), &view) => installed,
             () = self.interrupted.cancelled() => Err(NotUp::Error(Error::harness("interrupted"))),
-            ended = cluster.ended(&told) => {
-                // Before anything is removed, which takes a while.
+            ended = cluster.ended(&progress) => {
+                // Emit the error before the teardown, which is slow.
                 let (message, hints) = (ended.message.clone(), ended.hints.clone());
                 self.emitter.emit(Event::Error { stage: Stage::Cluster, message, hints });
                 tear_down(&stages, cluster.as_ref()).await;
@@ -332,16 +333,16 @@ impl Deployer<'_> {
     async fn install(&self, stages: &Stages<'_>, cluster: &dyn Cluster, view: &View) -> Result<(), NotUp> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
-        let told = EventProgress { emitter: stages.emitter.clone(), scenario: None };
+        let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
         let access = cluster.access();
-        // Nodes of a cluster with other users stay as they are.
+        // Nodes of a shared cluster are not modified.
         if self.has_zones && !access.is_shared {
-            lost::group_into_zones(access, cluster.workers()).await?;
+            node_loss::group_into_zones(access, cluster.workers()).await?;
         }
         let first = prerequisites::create(access, self.run, deployment, &system.folder);
         stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", first).await?;
         let namespaces = diagnostics::namespaces(system);
-        // Before anything of the system can say one of them aloud.
+        // Register secrets with the redactor before the system can log them.
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
         self.apply(stages, access).await?;
         let within = system.contract.steady_state.within;
@@ -357,7 +358,7 @@ impl Deployer<'_> {
         };
         // A deployment that does not come up is a result, and no error of this stage.
         let finish = async {
-            match start.finish(&told).await {
+            match start.finish(&progress).await {
                 Err(NotUp::Error(error)) => Err(error),
                 Err(NotUp::Broken(results)) => Ok(Err(NotUp::Broken(results))),
                 Ok(()) => Ok(Ok(())),
@@ -369,7 +370,7 @@ impl Deployer<'_> {
     }
 
     async fn apply(&self, stages: &Stages<'_>, access: &Access) -> Result<(), NotUp> {
-        // An object that no cluster would take is a result, and no error of this stage.
+        // An invalid object is a check result, not an error of this stage.
         let apply = async {
             match apply::apply_or_refusals(access, self.run, self.release.objects.clone()).await {
                 Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|it| it.is_invalid) => Ok(refusals),
@@ -384,7 +385,7 @@ impl Deployer<'_> {
     }
 }
 
-/// What is applied, and what else the contract names: operators create workloads, too.
+/// The applied workloads plus others that the contract names, since operators create workloads too.
 pub fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<Workload> {
     let mut workloads = gauntlet_cluster::startup::workloads(objects);
     let completed = &deployment.contract.steady_state.completed_jobs;
@@ -402,7 +403,7 @@ pub fn expected_workloads(deployment: Deployment<'_>, objects: &[Value]) -> Vec<
     workloads
 }
 
-/// Takes a cluster down; trouble is told to the events. Whether nothing is left.
+/// Deletes a cluster and emits errors as events. Returns whether everything was removed.
 pub(crate) async fn tear_down(stages: &Stages<'_>, cluster: &dyn Cluster) -> bool {
     stages.stage(Stage::Cleanup, cluster.id().to_owned(), cluster.shutdown()).await.is_ok()
 }
@@ -412,25 +413,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_overlay_without_objects_is_bad_input() {
+    fn an_overlay_without_objects_is_invalid_input() {
         let rendered = |objects| Rendered { objects, by: Renderer::File("a.yaml".into()) };
-        let trouble = with_objects("staging", rendered(vec![])).err().unwrap();
-        assert!(trouble.message.starts_with("the overlay staging has no objects"), "{trouble}");
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
+        let error = with_objects("staging", rendered(vec![])).err().unwrap();
+        assert!(error.message.starts_with("the overlay staging has no objects"), "{error}");
+        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
         assert!(with_objects("staging", rendered(vec![Value::Null])).is_ok());
     }
 
     #[test]
-    fn an_object_without_a_name_is_bad_input() {
+    fn an_object_without_a_name_is_invalid_input() {
         let job = |metadata: Value| serde_json::json!({"kind": "Job", "metadata": metadata});
         assert!(all_named(&[job(serde_json::json!({"name": "a"}))]).is_ok());
-        let trouble = all_named(&[job(serde_json::json!({"generateName": "a-"}))]).err().unwrap();
-        assert_eq!(trouble.message, format!("Job without a name: {WITHOUT_NAME}"));
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
+        let error = all_named(&[job(serde_json::json!({"generateName": "a-"}))]).err().unwrap();
+        assert_eq!(error.message, format!("Job without a name: {WITHOUT_NAME}"));
+        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
     }
 
     #[test]
-    fn the_only_container_does_the_work_where_the_contract_names_none() {
+    fn the_main_container_is_inferred_if_the_contract_names_none() {
         let text = r#"{name: a, title: a, document: a, overlays: {a: {path: a, default: true}}, promises: [],
             prerequisites: {namespaces: [shop]},
             workloads: [{name: redis-cluster, kind: StatefulSet, namespace: shop, labels: {app: db}}]}"#;

@@ -1,4 +1,4 @@
-//! Waits until a deployment is up, or until it is certain that it will not be: then says why, as results of checks.
+//! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
 use crate::overload::Processors;
 use crate::setup::System;
@@ -25,24 +25,25 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Between two looks at what keeps workloads from starting.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Interval between checks for startup problems.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// After this time a pod whose probes fail is told beside what is certain: before, most programs are only starting.
+/// Pods with failing probes are reported along with certain failures only after this time. Before it, most programs are
+/// still starting.
 const PROBED_FOR: Duration = Duration::from_secs(30);
 
 /// Lines of a container's log that a result quotes.
 const LINES: usize = 5;
 
-/// Lines that are read: whether one holds a secret, those before it may tell.
+/// Number of log lines to read. The redactor may need earlier lines to recognize a secret.
 const READ_LINES: i64 = 50;
 
-/// Workloads that are named; what else does not start often waits for them.
+/// Maximum number of workloads to report. Further ones are often just waiting for these.
 const NAMED: usize = 8;
 
 /// Why a deployment is not up.
 pub enum NotUp {
-    /// It cannot come up.
+    /// The deployment cannot come up.
     Broken(Vec<CheckResult>),
     /// The cluster or the harness is the cause.
     Error(Error),
@@ -65,13 +66,13 @@ impl From<Error> for NotUp {
 
 /// The start of a deployment on a cluster.
 pub(crate) struct Start<'a> {
-    /// The scenario that the cluster is for: the results are its own.
+    /// The scenario that the cluster is for, to which the results belong.
     pub scenario: &'a str,
     pub system: &'a System,
-    /// Everything that is to come up, whether the overlay has it or something else creates it.
+    /// All expected workloads, whether from the overlay or created by something else.
     pub workloads: &'a [Workload],
     pub namespaces: &'a BTreeSet<String>,
-    /// The user has said how many nodes there are: then it is no fault of ours where they have too little room.
+    /// The user set the number of nodes, so insufficient capacity is not Gauntlet's error.
     pub has_given_size: bool,
     pub cluster: &'a dyn Cluster,
     pub view: &'a View,
@@ -82,7 +83,7 @@ impl Start<'_> {
     /// Waits for the steady state.
     ///
     /// # Errors
-    /// Why there will be none.
+    /// The reason why the steady state is not reached.
     pub async fn finish(&self, progress: &dyn Progress) -> Result<(), NotUp> {
         let deployment = self.system.known_deployment().map_err(NotUp::Error)?;
         let within = self.system.contract.steady_state.within.0;
@@ -118,7 +119,7 @@ impl Start<'_> {
         self.cluster.access()
     }
 
-    /// Problems that will not pass by themselves, as soon as there are any.
+    /// Waits for startup problems that will not resolve by themselves.
     ///
     /// # Errors
     /// The cluster lacks the driver of a volume.
@@ -126,7 +127,7 @@ impl Start<'_> {
         let mut startup = Startup::new(self.cluster.is_simulated()).of(self.system.known_objects());
         self.view.complete().await;
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
             let present = problems(self.workloads, &snapshot, &existing);
@@ -146,8 +147,8 @@ impl Start<'_> {
         }
     }
 
-    /// What these problems mean. Where it is `early`, after that time, whatever else keeps workloads from starting is told, too, though that may still
-    /// pass: whoever mends one mistake wants to know of the others.
+    /// Turns problems into check results. `early` is the elapsed time if the wait ended before its timeout. Other
+    /// startup problems, which may still resolve, are then reported too, so that users can fix them together.
     async fn judge(
         &self,
         deployment: Deployment<'_>,
@@ -182,7 +183,7 @@ impl Start<'_> {
         NotUp::Broken(results)
     }
 
-    /// Whether the pods of a problem would have room on a node that had no others.
+    /// Whether each pod of the problem's workload would fit on an empty node.
     fn fits_a_node(&self, problem: &Problem) -> bool {
         let snapshot = self.view.snapshot();
         let nodes: Vec<Value> = snapshot.nodes.iter().map(|node| json!(**node)).collect();
@@ -190,10 +191,11 @@ impl Start<'_> {
         pods.all(|pod| nodes.iter().any(|node| !room::exceeds(&pod, node)))
     }
 
-    /// Why nothing can be said of a workload that does not come up: its pods are only late, on a machine that was too busy.
+    /// The finding that makes a startup failure inconclusive: the pods are only slow because the machine was
+    /// overloaded.
     async fn why_late(&self, problem: &Problem, snapshot: &Snapshot, processors: &Processors) -> Option<Finding> {
         let Problem { workload, cause, .. } = problem;
-        // Whoever does not answer its liveness probe in time is restarted, which looks like a crash.
+        // A container whose liveness probe times out is restarted, which looks like a crash.
         let may_be_late = matches!(cause, StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. });
         if !may_be_late || !workload.is_serving() {
             return None;
@@ -202,7 +204,7 @@ impl Start<'_> {
         processors.why_late(self.access(), &workload.namespace, &pods, processors.begun).await
     }
 
-    /// What keeps further workloads from starting at this moment.
+    /// The current startup problems of all other workloads.
     async fn others(&self, known: &[Problem], after: Duration) -> Vec<Problem> {
         let existing = Existing::read(self.access(), self.namespaces).await;
         let snapshot = self.view.snapshot();
@@ -220,8 +222,8 @@ impl Start<'_> {
     }
 }
 
-/// The last lines that the container of a problem wrote, of the instance before where there is none now; else what its node said of
-/// its end.
+/// The last log lines of the problem's container. Falls back to the previous instance's log, then to the termination
+/// message.
 pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redactor, problem: &Problem) -> Vec<String> {
     let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return vec![] };
     let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
@@ -230,12 +232,12 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         if !text.trim().is_empty() {
             let text = redactor.text(&text);
             let lines: Vec<&str> = text.lines().collect();
-            // Each line begins with its time.
-            let said = |line: &&str| line.split_once(' ').map_or(*line, |(_, said)| said).to_owned();
-            return lines[lines.len().saturating_sub(LINES)..].iter().map(said).collect();
+            // Each line begins with a timestamp.
+            let message = |line: &&str| line.split_once(' ').map_or(*line, |(_, message)| message).to_owned();
+            return lines[lines.len().saturating_sub(LINES)..].iter().map(message).collect();
         }
     }
-    // One that could not be started says nothing, but its node does.
+    // A container that failed to start has no log, only a termination message.
     let ended =
         snapshot.pods.iter().find(|it| it.name_any() == *pod && it.namespace().as_deref() == Some(place.namespace));
     ended
@@ -245,15 +247,17 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         .collect()
 }
 
-/// What serves often waits for a job, and only so many workloads are named.
+/// Sorts Jobs first: serving workloads often wait for them, and the number of reported workloads is limited.
 fn jobs_first(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems.sort_by_key(|problem| problem.workload.is_serving());
     problems
 }
 
-/// What an embedded cluster does not have, and a real one may. `should_fit` says that pods which find too little room are to blame.
+/// An error if the problem is a limitation of the embedded cluster. With `should_fit`, insufficient capacity counts
+/// against the pods instead.
 fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
-    // In the words of the scheduler: what other labels of nodes would mend, and what more nodes would.
+    // Fragments of scheduler messages: problems that other node labels would fix, and problems that more nodes would
+    // fix.
     const OTHER_NODES: [&str; 2] = ["node affinity", "missing required label"];
     const MORE_NODES: [&str; 5] = ["Insufficient", "Too many pods", "anti-affinity", "topology spread", "free ports"];
     let is_about_nodes = |message: &str| {
@@ -267,20 +271,20 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
                 Some(official) => format!("this cluster cannot run the image {image}; did you mean {official}?"),
                 None => format!("this cluster cannot run the image {image}: {message}"),
             },
-            "name what runs in its place under `images` in the contract, or use a cluster that pulls it: --cluster kind",
+            "configure a replacement under `images` in the contract, or use a cluster that pulls it: --cluster kind",
         ),
         StartupCause::NotScheduled { message } if is_about_nodes(message) => (
-            format!("no node of this cluster takes the pod: {message}"),
-            "--nodes gives more of them; or use a cluster whose nodes have what the pod asks for",
+            format!("the pod cannot be scheduled on this cluster: {message}"),
+            "add nodes with --nodes, or use a cluster whose nodes meet the pod's requirements",
         ),
         _ => return None,
     };
     Some(limit(&problem.workload, message, hint))
 }
 
-/// Volumes of a driver that the manifests bring along: it cannot run on nodes of a simulated cluster.
+/// The error for volumes of a CSI driver in the manifests, which cannot run on a simulated cluster's nodes.
 fn without_driver(workload: &Workload, driver: &str) -> Error {
-    let message = format!("this cluster lacks the CSI driver {driver}, which is to make a volume of its pods");
+    let message = format!("this cluster lacks the CSI driver {driver}, which must provision a volume for its pods");
     limit(
         workload,
         message,
@@ -293,7 +297,7 @@ fn limit(workload: &Workload, message: String, hint: &str) -> Error {
     Error::harness(message).doing(format!("{kind} {namespace}/{name} does not start")).hint(hint)
 }
 
-/// What the API refused, as a result of that scenario.
+/// Turns objects that the API server rejected as invalid into a check result of `scenario`.
 pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResult {
     let check = Check::new(scenario, names::MANIFESTS_ACCEPTED, expectation::ACCEPTED.id).when(Situation::NoFault);
     let refusals = refusals.into_iter().filter(|refusal| refusal.is_invalid);
@@ -313,7 +317,7 @@ fn result(
         (workload.kind.as_str(), &workload.namespace.value, &workload.name.value) == (&kind, &namespace, &name)
     });
     let promise = promised.next().and_then(|workload| workload.promise.as_ref());
-    // Where nobody has confirmed the contract's own, what everybody expects still holds.
+    // If the contract's promise is unconfirmed, the general expectation applies instead.
     let promise = promise.filter(|promise| !deployment.contract.is_unconfirmed(promise.as_str()));
     let promise = promise.map_or(expectation::STARTS.id, |promise| promise.as_str());
     let name_of_check = if kind == "Job" { names::JOB_ENDS } else { names::WORKLOAD_STARTS };
@@ -335,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_workload_that_does_not_start_breaks_its_own_promise_or_what_everybody_expects() {
+    fn a_startup_failure_breaks_the_workloads_promise_or_the_general_expectation() {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("system.yaml", text).unwrap();
         let deployment = contract.deployment(None).unwrap();
@@ -349,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_is_named_before_those_that_may_wait_for_it() {
+    fn jobs_are_reported_before_serving_workloads() {
         let crash = || StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
         let job = Problem { workload: Workload::new("Job", "cordum", "init"), ..problem("", crash()) };
         let named = jobs_first(vec![problem("gateway", crash()), problem("worker", crash()), job]);
@@ -366,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn only_images_and_room_are_limits_of_a_simulated_cluster() {
+    fn only_images_and_capacity_are_limits_of_a_simulated_cluster() {
         let image = |reason: &str| StartupCause::Image {
             image: "shop:1".into(),
             reason: reason.into(),
@@ -386,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_without_a_node_have_failed_unless_our_choice_of_nodes_is_the_cause() {
+    fn unschedulable_pods_fail_unless_gauntlets_choice_of_nodes_is_the_cause() {
         for (message, should_fit, is_limit) in [
             ("3 Insufficient cpu", true, false),
             ("3 Insufficient cpu", false, true),

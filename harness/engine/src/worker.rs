@@ -1,4 +1,4 @@
-//! A worker runs scenarios one after the other, on a shared cluster as long as it stays healed, else on a new one.
+//! A worker runs scenarios sequentially. It reuses a cluster while that stays healthy, and otherwise creates a new one.
 
 use crate::context::{EventProgress, ScenarioContext};
 use crate::diagnostics;
@@ -13,7 +13,7 @@ use crate::run::{GivenUp, Shared};
 use crate::setup::{self, Deployed, Deployer, Stages, System, elapsed_ms};
 use crate::startup::NotUp;
 use gauntlet_chaos::fault::{FaultContext, heal_all};
-use gauntlet_cluster::lost::NODES_PER_ZONE;
+use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Cluster, prerequisites, ready};
 use gauntlet_core::contract::workload::Image;
@@ -26,7 +26,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// How long the system may take to be steady again before a scenario that shares its cluster.
+/// Timeout for the steady state before a scenario on a shared cluster.
 const STEADY_BETWEEN: std::time::Duration = std::time::Duration::from_secs(120);
 
 /// Works through the queue until it is empty. Every scenario taken gets a verdict.
@@ -93,7 +93,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
     }
 }
 
-/// Gives the scenario for which the system was to be set up its verdict. No other scenario is tried.
+/// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
 fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
     match cause {
         NotUp::Error(error) => {
@@ -103,25 +103,25 @@ fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
         }
         NotUp::Broken(checks) => {
             if !shared.give_up(GivenUp::NotStarted) {
-                // Another scenario has the reasons.
+                // Another scenario already reports the causes.
                 return finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::NotStarted });
             }
-            // None of it can be accepted: nothing else was tried.
+            // These failures cannot be accepted, because nothing else was tested.
             let seen = Observations { checks, ..Observations::default() };
             finish_with(shared, planned, seen, Some(setup_diagnostics(planned).display().to_string()));
         }
     }
 }
 
-/// That the release before does not come up says nothing of the one that is to be judged.
+/// Handles a failed setup of the previous release, which says nothing about the release under test.
 fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
     match cause {
         NotUp::Error(error) => {
-            let verdict = Verdict::error(format!("the release before could not be set up: {error}"));
+            let verdict = Verdict::error(format!("the previous release could not be set up: {error}"));
             finish_without_running(shared, planned, verdict);
         }
         NotUp::Broken(checks) => {
-            let text = "the release before does not come up, so there is nothing to upgrade".to_owned();
+            let text = "the previous release does not come up, so there is nothing to upgrade".to_owned();
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
@@ -130,7 +130,7 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
     }
 }
 
-/// Judges what was seen without a scenario that runs.
+/// Judges observations that were made without running the scenario.
 fn finish_with(shared: &Shared, planned: &Planned, seen: Observations, diagnostics: Option<String>) {
     let unconfirmed = |result: &CheckResult| shared.options.system.contract.is_unconfirmed(&result.check.promise);
     let checks = seen.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
@@ -149,7 +149,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let options = &shared.options;
     let (release, next) = releases(shared, planned);
     let has_zones = planned.scenario.info().cluster == ClusterNeed::Zones;
-    // What needs a zone for each of its pods finds as many.
+    // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
     let mut wanted = ClusterSpec {
         id,
@@ -196,7 +196,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     })
 }
 
-/// What is deployed for a scenario, and what takes its place then.
+/// The release to deploy for a scenario, and the release to upgrade to, if any.
 fn releases<'a>(shared: &'a Shared, planned: &Planned) -> (&'a Arc<Release>, Option<&'a Arc<Release>>) {
     match &shared.previous {
         Some(previous) if planned.scenario.info().cluster == ClusterNeed::PreviousRelease => {
@@ -206,7 +206,7 @@ fn releases<'a>(shared: &'a Shared, planned: &Planned) -> (&'a Arc<Release>, Opt
     }
 }
 
-/// Takes a cluster down, or leaves it where it is to be kept. `found` is what did not pass on it.
+/// Deletes or retains a cluster. `found` describes what did not pass on it.
 async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
     let cluster = deployed.cluster.as_ref();
     if shared.options.keep.keeps(found.is_none()) {
@@ -217,18 +217,18 @@ async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
     }
 }
 
-/// Says that a cluster stays, to who reads now and to who finds it later.
+/// Reports a retained cluster, in the run's output and in a note in the state directory.
 fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
     let (id, kubeconfig, end) = (cluster.id(), cluster.access().kubeconfig.display(), cluster.ended_by());
     let note = format!("{why}; report {}; end it with `{end}`", shared.options.folder.path().display());
-    if let Err(trouble) = retained::note(&shared.options.state_dir, id, &note) {
-        shared.emitter.emit(Event::Note { scenario: None, text: trouble.to_string() });
+    if let Err(error) = retained::note(&shared.options.state_dir, id, &note) {
+        shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
     }
     let text = format!("cluster {id} is {why}; reach it with KUBECONFIG={kubeconfig} and end it with `{end}`");
     shared.emitter.emit(Event::Note { scenario: None, text });
 }
 
-/// Runs one scenario. Returns the cluster when another may use it.
+/// Runs one scenario. Returns the cluster if it can be reused.
 async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> Option<Deployed> {
     let info = planned.scenario.info();
     if let Some(reason) = why_skipped(shared, planned, deployed.cluster.as_ref()) {
@@ -288,23 +288,24 @@ fn why_skipped(shared: &Shared, planned: &Planned, cluster: &dyn Cluster) -> Opt
     skip_reason(planned.scenario, deployment, &cluster.capabilities(), lack, shared.options.provider.name())
 }
 
-/// Why a scenario did not come to its end.
+/// Why a scenario was aborted.
 enum Broken {
     Off(Error),
-    /// The cluster has ended by itself.
+    /// The cluster terminated unexpectedly.
     Cluster(Error),
 }
 
-/// Nothing is left that could be healed or looked at, and what was seen last may be due to the end.
+/// Handles a terminated cluster. Nothing is left to heal or inspect, and the last observations may be caused by the
+/// termination.
 async fn cluster_ended(shared: &Shared, planned: &Planned, deployed: &Deployed, error: Error) {
     let open = shared.journal.still_open().unwrap_or_default();
     for fault in open.into_iter().filter(|fault| fault.cluster == deployed.cluster.id()) {
-        // Healing what is gone later does no harm.
+        // Errors are ignored: healing a fault of a deleted cluster later is a no-op.
         let _ = shared.journal.healed(fault.id);
     }
     finish_without_running(shared, planned, Verdict::error(error.to_string()));
     shared.give_up(GivenUp::ClusterEnded(error));
-    retire(shared, deployed, Some("it has ended by itself")).await;
+    retire(shared, deployed, Some("it terminated unexpectedly")).await;
 }
 
 fn has_open_faults(shared: &Shared, deployed: &Deployed) -> bool {
@@ -356,24 +357,26 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
     }
 }
 
-/// Runs the scenario's own code within its deadline; a panic in it is trouble like any other.
+/// Runs the scenario's code within its deadline. A panic becomes an ordinary error.
 async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
     std::fs::create_dir_all(&ctx.folder)
-        .map_err(|error| Broken::Off(Error::harness(format!("cannot make {}: {error}", ctx.folder.display()))))?;
+        .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.folder.display()))))?;
     let (scenario, mut own) = (planned.scenario, ctx.clone());
     let mut task = tokio::spawn(async move {
         own.phase(Phase::SteadyState);
-        own.steady_state(STEADY_BETWEEN).await.map_err(|t| t.doing("the system was not in order before the fault"))?;
+        own.steady_state(STEADY_BETWEEN)
+            .await
+            .map_err(|t| t.doing("the system was not in its steady state before the fault"))?;
         own.find_ways_in().await?;
         own.begin();
         let ended = scenario.run_boxed(&own).await;
         own.check_undisturbed().await;
         own.check_memory();
-        own.tell_of_bystanders();
+        own.report_bystanders();
         ended
     });
     let deadline = planned.scenario.info().deadline;
-    let told = EventProgress { emitter: shared.emitter.clone(), scenario: None };
+    let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let ended = tokio::select! {
         ended = &mut task => Some(ended),
         () = tokio::time::sleep(deadline.0) => None,
@@ -382,7 +385,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
             let _ = task.await;
             return Err(Broken::Off(Error::harness("interrupted")));
         }
-        error = ctx.cluster().ended(&told) => {
+        error = ctx.cluster().ended(&progress) => {
             task.abort();
             let _ = task.await;
             return Err(Broken::Cluster(error));
@@ -390,7 +393,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     };
     let result = match ended {
         Some(Ok(result)) => result,
-        Some(Err(error)) => Err(Error::harness(format!("the scenario panicked: {}", panic_words(error)))),
+        Some(Err(error)) => Err(Error::harness(format!("the scenario panicked: {}", panic_message(error)))),
         None => {
             task.abort();
             let _ = task.await;
@@ -400,8 +403,8 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     result.map_err(Broken::Off)
 }
 
-fn panic_words(error: tokio::task::JoinError) -> String {
-    let Ok(payload) = error.try_into_panic() else { return "its task was ended".to_owned() };
+fn panic_message(error: tokio::task::JoinError) -> String {
+    let Ok(payload) = error.try_into_panic() else { return "its task was cancelled".to_owned() };
     let text = payload.downcast_ref::<String>().cloned();
     text.or_else(|| payload.downcast_ref::<&str>().map(|s| (*s).to_owned())).unwrap_or_else(|| "no message".to_owned())
 }

@@ -1,4 +1,4 @@
-//! Where pods that have names in DNS were ready, at every moment of a scenario.
+//! The addresses of ready pods with DNS names, over the course of a scenario.
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::ready::is_ready;
@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::PoisonError;
 
-/// Each change, in the order of time.
+/// Address changes in chronological order.
 #[derive(Debug, Default)]
 pub struct PodAddresses(Vec<PodAddress>);
 
@@ -26,7 +26,7 @@ impl PodAddresses {
 }
 
 impl ScenarioContext {
-    /// Where the pods of StatefulSets have been ready since the scenario began, in the order of time.
+    /// The addresses of ready StatefulSet pods since the scenario began, in chronological order.
     pub fn pod_addresses(&self) -> Vec<PodAddress> {
         self.pod_addresses.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
     }

@@ -1,5 +1,5 @@
-//! Containers that end with an error during a fault, in pods that the fault does not touch. They may need what was disturbed, and nobody
-//! can tell: whoever reads the results is told of them, and no promise counts as broken.
+//! Containers that exit with an error during a fault, in pods that the fault does not target. They may depend on the
+//! target, which cannot be determined, so they are reported as remarks and break no promise.
 
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::ScenarioContext;
@@ -9,8 +9,8 @@ use kube::ResourceExt;
 use std::sync::PoisonError;
 
 impl ScenarioContext {
-    /// Tells of the first such container of each workload since the scenario began. Those that lack memory have a check of their own.
-    pub(crate) fn tell_of_bystanders(&self) {
+    /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
+    pub(crate) fn report_bystanders(&self) {
         let disturbances = self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if disturbances.is_empty() {
             return;
@@ -25,15 +25,15 @@ impl ScenarioContext {
             };
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_bystander) else { continue };
             self.remark(format!(
-                "not judged: a container of {} ended with exit code {} during {}, though no fault was injected there; it may need what \
-                 was disturbed",
+                "not judged: a container of {} exited with code {} during {}, though no fault was injected there; it may depend on \
+                 the fault's target",
                 ended.pod, ended.exit_code, self.name
             ));
         }
     }
 }
 
-/// Whether the disturbance itself may end containers of the pod. Of those that are in no certain place nothing else is known.
+/// Whether the disturbance itself may terminate the pod's containers. True for disturbances without a specific target.
 fn may_end(disturbance: &Disturbance, pod: &Pod) -> bool {
     match disturbance {
         Disturbance::HoldContainer { namespace, pod: held, .. } => {
@@ -44,7 +44,7 @@ fn may_end(disturbance: &Disturbance, pod: &Pod) -> bool {
             node.is_none_or(|node| nodes.contains(node))
         }
         Disturbance::KillPods { pods } => pods.contains(&pod.name_any()),
-        // Pods that stay are not a part of it.
+        // Pods that are not replaced are not affected.
         Disturbance::RollingRestart { .. } | Disturbance::Cordon { .. } => false,
         _ => true,
     }

@@ -1,6 +1,6 @@
-//! What is noticed during every scenario, whatever it is about: containers that were killed for want of memory, and before any fault
-//! containers that end, pods that do not stay as they were, and warnings that come again and again. During a fault, containers that end
-//! where it is not. Besides, how many pods of each Service serve, and at which addresses.
+//! Background checks in every scenario: OOM-killed containers; before any fault, container exits, unready or replaced
+//! pods and repeated warnings; during a fault, container exits outside of its target. Also tracks how many pods of each
+//! Service serve, and their addresses.
 
 mod addresses;
 mod bystanders;
@@ -26,36 +26,36 @@ use std::collections::BTreeSet;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
-/// The reason that Kubernetes gives for a container that its memory limit, or its node's lack of memory, has ended.
+/// The termination reason of a container killed by its memory limit or by its node running out of memory.
 const OUT_OF_MEMORY: &str = "OOMKilled";
 
 impl ScenarioContext {
-    /// The system is in its steady state: from now on it is to stay so.
+    /// Records the steady state that later checks compare against.
     pub(crate) fn begin(&mut self) {
         let snapshot = self.view().snapshot();
         self.begun = ready::now();
         self.ready_pods = self.workloads.iter().map(|workload| ReadyPods::of(workload, &snapshot)).collect();
     }
 
-    /// Records each workload of which a container was killed for want of memory since the scenario began. No fault does that.
+    /// Records each workload with a container that was OOM-killed since the scenario began. No fault causes that.
     pub(crate) fn check_memory(&self) {
         let snapshot = self.view().snapshot();
         for workload in self.workloads.iter() {
-            let Some(ended) = first_end(workload, &snapshot, self.begun, is_for_memory) else { continue };
+            let Some(ended) = first_end(workload, &snapshot, self.begun, is_oom_killed) else { continue };
             let check = self.check(names::ENOUGH_MEMORY, expectation::HAS_MEMORY.id);
             let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
             self.record(ended.dated(result));
         }
     }
 
-    /// Records that no container was killed for want of memory and that no warning was repeated, as far as that is so. It is for a
-    /// scenario that has watched the system for long enough: otherwise these are only told when they are broken.
+    /// Records the OOM and repeated-warning checks as held, if they are. For scenarios that have observed the system
+    /// long enough; otherwise these checks are recorded only when broken.
     pub fn confirm_unremarkable(&self) {
         let snapshot = self.view().snapshot();
-        let lacks_memory = |workload| first_end(workload, &snapshot, self.begun, is_for_memory).is_some();
+        let lacks_memory = |workload| first_end(workload, &snapshot, self.begun, is_oom_killed).is_some();
         for (name, expected, holds) in [
             (names::ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
-            (names::NO_REPEATED_WARNINGS, expectation::NOT_WARNED_OF, self.repeated_warnings(&snapshot).is_empty()),
+            (names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
         ] {
             if holds {
                 self.record(self.check(name, expected.id).when(Situation::NoFault).held(Finding::AsExpected));
@@ -63,8 +63,8 @@ impl ScenarioContext {
         }
     }
 
-    /// Records what has not stayed as it was since the scenario began, as long as nothing was done to the system. What only shows how
-    /// busy this machine was breaks no promise.
+    /// Records changes since the scenario began, provided that the system has not been disturbed. Changes caused only
+    /// by an overloaded machine break no promise.
     pub(crate) async fn check_undisturbed(&self) {
         if self.is_disturbed.load(Ordering::Relaxed) {
             return;
@@ -88,7 +88,7 @@ impl ScenarioContext {
         let pods = ready.moved(workload, snapshot);
         let check = self.undisturbed(names::PODS_STAY, expectation::STAYS_READY.id, &workload.name);
         let result = (!pods.is_empty()).then(|| check.broken(Finding::Replaced { pods }))?;
-        // No probe moves a pod.
+        // Failed probes never cause a pod to be replaced.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
@@ -113,7 +113,7 @@ impl ScenarioContext {
         let repeated = warnings.repeated(&self.workloads, snapshot, self.begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others } = repeated;
-            let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NOT_WARNED_OF.id, &about);
+            let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, &about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
             Change { result: check.broken(Finding::Mistakes { messages }), namespace, pods }
         };
@@ -125,15 +125,15 @@ impl ScenarioContext {
     }
 }
 
-/// Something that has not stayed as it was.
+/// An unexpected change in the undisturbed system.
 struct Change {
     result: CheckResult,
     namespace: String,
-    /// Pods that it is all about, where their probes may be the cause.
+    /// The affected pods, if their probes may be the cause.
     pods: BTreeSet<String>,
 }
 
-/// The end of a container.
+/// A container termination.
 #[derive(Debug, PartialEq, Eq)]
 struct Ended {
     pod: String,
@@ -151,7 +151,8 @@ impl Ended {
     }
 }
 
-/// The first end of a container of a workload since then, of those that count. The cluster tells times in whole seconds.
+/// The workload's first container termination since `since` that `counts` accepts. Kubernetes timestamps have a
+/// resolution of one second.
 fn first_end(
     workload: &Workload,
     snapshot: &Snapshot,
@@ -167,11 +168,11 @@ fn first_end(
     ends.min_by_key(|ended| ended.at)
 }
 
-fn is_for_memory(_: &Pod, end: &ContainerStateTerminated) -> bool {
+fn is_oom_killed(_: &Pod, end: &ContainerStateTerminated) -> bool {
     end.reason.as_deref() == Some(OUT_OF_MEMORY)
 }
 
-/// How its containers ended, those that run now and those before them.
+/// The terminated states of the pod's containers, both current and last.
 pub(crate) fn terminated(pod: &Pod) -> Vec<&ContainerStateTerminated> {
     let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     let states = statuses.flat_map(|status| [&status.state, &status.last_state]);
@@ -202,7 +203,7 @@ mod tests {
             let found = |counts: fn(&Pod, &ContainerStateTerminated) -> bool| {
                 first_end(&Workload::new("Pod", "shop", "web"), &snapshot, since.parse().unwrap(), counts).is_some()
             };
-            assert_eq!((found(is_for_memory), found(|_, _| true)), (for_memory, at_all), "{state} {last} {since}");
+            assert_eq!((found(is_oom_killed), found(|_, _| true)), (for_memory, at_all), "{state} {last} {since}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Pods that do not stay as they were: they lose their readiness, or others take their place.
+//! Detects pods that lose readiness or are replaced.
 
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Labels that say which version of a workload's template a pod is of.
+/// Labels that identify a pod's template revision.
 const REVISIONS: [&str; 2] = ["pod-template-hash", "controller-revision-hash"];
 
 /// The pods of one workload that were ready at one moment, by their UIDs.
@@ -22,10 +22,10 @@ impl ReadyPods {
         Self(ready.filter_map(|pod| Some((pod.uid()?, Arc::clone(pod)))).collect())
     }
 
-    /// Those that have not been ready all the time since that moment.
+    /// The pods that have not been continuously ready since that moment.
     pub fn unready(&self, workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
         let now = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
-        // The cluster's clock may be another than ours, so its times are held against its own.
+        // The cluster's clock may differ from this machine's, so cluster timestamps are compared only with each other.
         let has_lost = |pod: &&Arc<Pod>| {
             let first = self.first(pod);
             first.is_some_and(|first| !is_ready(pod) || became_ready(pod) != became_ready(first))
@@ -33,7 +33,7 @@ impl ReadyPods {
         now.filter(has_lost).cloned().collect()
     }
 
-    /// Whether containers of the pod have ended since that moment, and not only before.
+    /// Whether containers of the pod have terminated since that moment, rather than only before it.
     pub fn has_restarted(&self, pod: &Pod) -> bool {
         self.first(pod).is_none_or(|first| restarts(pod) > restarts(first) || !is_ready(pod))
     }
@@ -47,7 +47,7 @@ impl ReadyPods {
         self.0.get(&pod.uid()?)
     }
 
-    /// Those that are gone while others of the same revision have come, though their nodes are in use.
+    /// The pods that were replaced by pods of the same revision, although their nodes are in use.
     pub fn moved(&self, workload: &Workload, snapshot: &Snapshot) -> Vec<String> {
         let now: BTreeMap<String, &Arc<Pod>> = workload
             .pods(snapshot)
@@ -66,12 +66,12 @@ impl ReadyPods {
     }
 }
 
-/// The object of a pod that its node has evicted stays, in this phase.
+/// A pod evicted by the kubelet remains in the API in phase `Failed`.
 fn has_failed(pod: &Pod) -> bool {
     pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Failed"))
 }
 
-/// How often its containers were restarted.
+/// The total restart count of the pod's containers.
 pub fn restarts(pod: &Pod) -> i32 {
     let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     statuses.map(|status| status.restart_count).sum()
@@ -88,7 +88,7 @@ fn revision(pod: &Pod) -> Option<&String> {
     REVISIONS.iter().find_map(|label| pod.labels().get(*label))
 }
 
-/// Whether the cluster runs pods on it. Who takes a node away moves its pods for a reason.
+/// Whether the node is schedulable and ready. Pods are expected to move off other nodes.
 fn is_in_use(node: &Node) -> bool {
     let is_closed = node.spec.as_ref().and_then(|spec| spec.unschedulable).unwrap_or(false);
     let conditions = node.status.iter().flat_map(|status| status.conditions.iter().flatten());
@@ -133,7 +133,7 @@ mod tests {
             (vec![pod("a", "1", "True", late)], false, 1, 0),
             (vec![pod("b", "1", "True", late)], false, 0, 1),
             (vec![evicted, pod("b", "1", "True", late)], false, 1, 1),
-            // A new version, fewer replicas, a node that is emptied.
+            // A new revision, fewer replicas, a drained node.
             (vec![pod("b", "2", "True", late)], false, 0, 0),
             (vec![], false, 0, 0),
             (vec![pod("b", "1", "True", late)], true, 0, 0),

@@ -1,5 +1,5 @@
-//! How many pods of each Service serve, at every moment of a scenario. Stand-ins start at once and real programs do not, so that it
-//! counts whether somebody was there, and not only for how long clients noticed that nobody was.
+//! The number of serving pods of each Service over the course of a scenario. Stand-ins start instantly and real
+//! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::view::Snapshot;
@@ -10,7 +10,7 @@ use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
-/// By endpoint: how many pods served from a moment on, in microseconds since 1970.
+/// Per endpoint: changes in the number of serving pods, with times in microseconds since 1970.
 #[derive(Debug, Default)]
 pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 
@@ -25,7 +25,8 @@ impl ServingPods {
         }
     }
 
-    /// The longest time within the window in which none served, in microseconds; nothing where nobody has looked by its end.
+    /// The longest time within the window without a serving pod, in microseconds; `None` if nothing was recorded by its
+    /// end.
     fn longest_without(&self, endpoint: &str, window: TimeWindow) -> Option<u64> {
         let moments = self.0.get(endpoint).filter(|moments| moments.first().is_some_and(|it| it.0 <= window.to_us))?;
         let ends = moments.iter().skip(1).map(|(at, _)| *at).chain([u64::MAX]);
@@ -36,8 +37,8 @@ impl ServingPods {
 }
 
 impl ScenarioContext {
-    /// The longest time in which no pod of a Service served, in microseconds; 0 where there always was one, and nothing
-    /// where that was not seen.
+    /// The longest time without a serving pod for a Service, in microseconds; 0 if there always was one, `None` if it
+    /// was not observed.
     pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<u64> {
         let serving = self.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
         serving.longest_without(&endpoint.name, window)
@@ -49,7 +50,7 @@ fn is_of(endpoint: &Endpoint, pod: &Pod) -> bool {
         && endpoint.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value))
 }
 
-/// A pod that was told to end does not count: its `preStop` hook may last until a stand-in is back, but not until a real program is.
+/// Terminating pods do not count: a `preStop` hook may outlast a stand-in's startup, but not a real program's.
 fn serves(pod: &Pod) -> bool {
     let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     let is_ready = conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True");
@@ -87,10 +88,10 @@ mod tests {
     fn a_service_is_without_pods_while_none_is_ready() {
         assert_eq!(longest(&["rr", "lr", "ru", "rr"], (0, 9)), Some(0));
         assert_eq!(longest(&["rr", "ll", "uu", "", "ur"], (0, 9)), Some(3));
-        assert_eq!(longest(&["rr", "lluu", "llrr", "rr"], (0, 9)), Some(1), "all were told to end at once");
+        assert_eq!(longest(&["rr", "lluu", "llrr", "rr"], (0, 9)), Some(1), "all were terminating at once");
         assert_eq!(longest(&["rr", "uu"], (0, 9)), Some(8));
         // Before and after the window it does not matter.
         assert_eq!(longest(&["uu", "rr", "uu"], (1, 2)), Some(0));
-        assert_eq!(longest(&[], (0, 9)), None, "nobody has looked");
+        assert_eq!(longest(&[], (0, 9)), None, "nothing was recorded");
     }
 }

@@ -1,4 +1,4 @@
-//! What the cluster warns of again and again.
+//! Detects repeated Warning events.
 
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -7,22 +7,23 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// As often it must be seen while nothing is disturbed, and in all: many things go wrong once while pods start.
+/// The minimum occurrences while undisturbed, and in total: one-off warnings are common while pods start.
 const SEEN: usize = 2;
 const IN_ALL: i32 = 3;
 
-/// The reason of probes that fail. They do at every start and during faults, so what came before a scenario says nothing.
-const OF_PROBES: &str = "Unhealthy";
+/// The event reason of failed probes. Probes fail at every start and during faults, so occurrences before the scenario
+/// do not count.
+const PROBE_FAILED: &str = "Unhealthy";
 const SEEN_OF_PROBES: usize = 3;
 
-/// Reasons that are the cluster's or come to nothing.
-const OF_NO_ACCOUNT: [&str; 4] =
+/// Reasons that concern the cluster or have no consequences.
+const IGNORED_REASONS: [&str; 4] =
     ["DNSConfigForming", "MissingClusterDNS", "FailedToRetrieveImagePullSecret", "FailedToUpdateEndpointSlices"];
 
-/// What names of objects of ours begin with, such as a job that a scenario made from a CronJob.
-const OURS: &str = "gauntlet-";
+/// The name prefix of Gauntlet's objects, such as a Job that a scenario created from a CronJob.
+const HARNESS_PREFIX: &str = "gauntlet-";
 
-/// Warnings by the event object that tells of them: the API server counts equal ones there.
+/// Warnings by Event object; the API server aggregates identical ones in one object.
 #[derive(Debug, Default)]
 pub struct Warnings(BTreeMap<String, Warning>);
 
@@ -37,26 +38,27 @@ struct Warning {
     seen: Vec<Timestamp>,
 }
 
-/// What was warned of repeatedly.
+/// Repeated warnings about one workload or object.
 #[derive(Debug, Default)]
 pub struct Repeated {
     pub namespace: String,
-    /// What was said, by object.
+    /// The warning messages, by object.
     pub messages: BTreeMap<String, String>,
     /// Pods among these objects.
     pub pods: BTreeSet<String>,
-    /// Whether there are others.
+    /// Whether any of the objects is not a pod.
     pub is_of_others: bool,
 }
 
 impl Warnings {
-    /// Remembers an event that has come or changed just now.
+    /// Records an Event that was just created or updated.
     pub fn notice(&mut self, event: &Event, now: Timestamp) {
         let (about, reason) = (&event.involved_object, event.reason.as_deref().unwrap_or_default());
-        // Whether autoscalers have what they need is tried under load: they complain until there are measurements.
-        let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !OF_NO_ACCOUNT.contains(&reason);
-        let is_of_ours = [&about.name, &event.message].into_iter().flatten().any(|text| text.contains(OURS));
-        if event.type_.as_deref() != Some("Warning") || !is_judged || is_of_ours {
+        // Autoscalers warn until metrics are available, so they are tested under load instead.
+        let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !IGNORED_REASONS.contains(&reason);
+        let is_from_harness =
+            [&about.name, &event.message].into_iter().flatten().any(|text| text.contains(HARNESS_PREFIX));
+        if event.type_.as_deref() != Some("Warning") || !is_judged || is_from_harness {
             return;
         }
         let known = self.0.entry(event.uid().unwrap_or_else(|| event.name_any())).or_insert_with(|| Warning {
@@ -65,7 +67,7 @@ impl Warnings {
             name: about.name.clone().unwrap_or_default(),
             text: String::new(),
             count: 0,
-            is_of_probe: reason == OF_PROBES,
+            is_of_probe: reason == PROBE_FAILED,
             seen: vec![],
         });
         let series = event.series.as_ref().and_then(|series| series.count);
@@ -74,7 +76,7 @@ impl Warnings {
         known.seen.push(now);
     }
 
-    /// What was warned of repeatedly since then, by workload, or by object where that is no pod of one.
+    /// The warnings repeated since `since`, by workload, or by object for objects other than pods.
     pub fn repeated(
         &self,
         workloads: &[Workload],
@@ -92,11 +94,11 @@ impl Warnings {
                 let mut pods = workload.pods(snapshot);
                 pods.any(|pod| pod.namespace().as_ref() == Some(&warning.namespace) && pod.name_any() == warning.name)
             };
-            let is_ours = |workload: &Workload| workload.namespace == warning.namespace;
+            let is_in_same_namespace = |workload: &Workload| workload.namespace == warning.namespace;
             let whose = match workloads.iter().filter(|_| is_pod).find(has_it) {
                 Some(workload) => workload.name.clone(),
-                // A pod that has gone, or somebody else's.
-                None if is_pod || !workloads.iter().any(is_ours) => continue,
+                // A deleted pod, or an object that is not part of the deployment.
+                None if is_pod || !workloads.iter().any(is_in_same_namespace) => continue,
                 None => warning.name.clone(),
             };
             let about = format!("{} {}, {} times", warning.kind, warning.name, warning.count);
@@ -127,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_goes_on_without_a_disturbance_counts() {
+    fn only_warnings_repeated_without_a_disturbance_count() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
         let workloads = [Workload::new("StatefulSet", "shop", "db")];
         let repeated = |events: &[(Event, i64)]| {

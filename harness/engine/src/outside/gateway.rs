@@ -1,4 +1,4 @@
-//! How Gateways let clients in, and what their controller says of the routes. Pure.
+//! Access to hosts through Gateways, and the status of their routes. Pure.
 //!
 //! Rules: gateway-api.sigs.k8s.io/reference/spec, under `RouteParentStatus` and `GatewayConditionType`.
 
@@ -8,10 +8,11 @@ use gauntlet_core::manifests::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Reasons that say that the controller is not done, or that the cluster lacks something. No deployment is to blame for them.
+/// Reasons that mean that the controller is still reconciling or the cluster lacks resources. They do not count against
+/// the deployment.
 const NOT_YET: [&str; 5] = ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
 
-/// The ways to a host by the routes that are for it.
+/// The ways to reach a host through the routes that match it.
 pub fn by_routes(host: &str, gateways: &[Value], routes: &[Value]) -> Vec<WayIn> {
     routes.iter().flat_map(|route| of_route(host, gateways, route)).collect()
 }
@@ -32,7 +33,7 @@ fn of_route(host: &str, gateways: &[Value], route: &Value) -> Vec<WayIn> {
             gateway["metadata"]["name"] == parent["name"] && namespace(gateway) == namespace_of(parent, route)
         };
         let gateway = gateways.iter().find(is_it)?;
-        // A route without names is for those of the listeners.
+        // A route without hostnames inherits those of the listeners.
         let is_for_it = !names.is_empty() || listeners(host, gateway, &parent["sectionName"]).next().is_some();
         let way = of_gateway(host, gateway, &parent["sectionName"]);
         is_for_it.then(|| WayIn { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
@@ -55,7 +56,7 @@ fn of_gateway(host: &str, gateway: &Value, section: &Value) -> WayIn {
     }
 }
 
-/// The listeners for a host, or that one of them which is named.
+/// The listeners that match a host, restricted to `section` if it is set.
 fn listeners<'a>(host: &str, gateway: &'a Value, section: &Value) -> impl Iterator<Item = &'a Value> {
     let is_for_it = move |listener: &&Value| {
         (section.is_null() || listener["name"] == *section)
@@ -64,7 +65,7 @@ fn listeners<'a>(host: &str, gateway: &'a Value, section: &Value) -> impl Iterat
     list(&gateway["spec"], "listeners").filter(is_for_it)
 }
 
-/// Why a controller does not take a route for that parent.
+/// Why the controller rejected the route for that parent.
 fn denial(route: &Value, parent: &Value) -> Option<String> {
     let is_it = |status: &&Value| {
         let about = &status["parentRef"];
@@ -76,7 +77,7 @@ fn denial(route: &Value, parent: &Value) -> Option<String> {
     refused(conditions, &["Accepted"]).map(|why| format!("{} {why}", named(route)))
 }
 
-/// What the first of these conditions says that is refused.
+/// Describes the first condition of these types that is a rejection.
 fn refused<'a>(mut conditions: impl Iterator<Item = &'a Value>, kinds: &[&str]) -> Option<String> {
     let is_refusal = |condition: &&Value| {
         kinds.contains(&text(condition, "type"))
@@ -96,7 +97,7 @@ fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or("default")
 }
 
-/// That of what a reference names: by default that of the object which has the reference.
+/// The namespace of a reference's target, defaulting to that of the referring object.
 fn namespace_of<'a>(reference: &'a Value, object: &'a Value) -> &'a str {
     reference["namespace"].as_str().unwrap_or_else(|| namespace(object))
 }

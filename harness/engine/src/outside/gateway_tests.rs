@@ -1,4 +1,4 @@
-//! Gateways and routes as controllers leave them.
+//! Tests with Gateways and routes whose status a controller has set.
 
 use super::*;
 use serde_json::json;
@@ -61,7 +61,7 @@ fn a_gateway_that_listens_for_a_host_is_a_way_to_it_without_a_route() {
 }
 
 #[test]
-fn what_a_controller_refuses_is_told_apart_from_what_it_has_not_done_yet() {
+fn rejected_routes_are_distinguished_from_pending_ones() {
     let fine = json!([]);
     for (of_gateway, of_route, expected) in [
         (fine.clone(), condition("Accepted", "True", "Accepted"), None),

@@ -1,11 +1,11 @@
-//! How an Ingress lets clients in. Pure.
+//! Access to hosts through an Ingress. Pure.
 
 use super::WayIn;
 use gauntlet_core::manifests::certificate::{covers, secrets_of_ingress};
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
-/// The way to a host, where a rule of the Ingress is for it.
+/// The way to reach a host, if a rule of the Ingress matches it.
 pub fn way(host: &str, ingress: &Value) -> Option<WayIn> {
     let mut rules = list(&ingress["spec"], "rules").map(|rule| rule["host"].as_str().unwrap_or("*"));
     rules.find(|rule| covers(rule, host))?;

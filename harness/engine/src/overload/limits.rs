@@ -1,24 +1,24 @@
-//! Limits that hold only where processors are to be had: stores that stand still for seconds elect late, and take each other for lost.
+//! Limits that assume enough CPU: stores that stall for seconds elect leaders late and consider their peers failed.
 //! Pure.
 
 use super::pressure::{Pressure, Readings};
 use gauntlet_core::finding::Allowed;
 use gauntlet_core::{CheckResult, Finding, Outcome};
 
-/// A limit that is exceeded more than so many times is broken on any machine.
+/// A limit exceeded by more than this factor counts as broken on any machine.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
-/// The result, or that nothing is known where a limit was exceeded by little while the machine was overloaded, or where requests failed
-/// or a wait timed out under extreme CPU pressure.
+/// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
+/// failed or a wait timed out under extreme CPU pressure.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let Some(pressure) = excuse(&result, readings, now_us) else { return result };
     let finding = Finding::Overloaded {
         seen: Box::new(result.finding),
-        // It is small and not negative.
+        // The value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
     };
-    // Nobody is to compare other runs with what was measured.
+    // Drop the metrics, so that other runs are not compared with them.
     CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
 }
 
@@ -26,12 +26,12 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
     // Results without a moment are recorded as soon as they are seen.
     let at_us = result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000);
     match result.finding {
-        // Its moment is that at which the time was over. How much longer it would have taken is not known.
+        // The moment is when the timeout expired. How much longer it would have taken is unknown.
         Finding::TimedOut { after_us, limit_us, .. } if result.is_broken() => {
             let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
             readings.during(from_us, at_us).filter(Pressure::explains_any_delay)
         }
-        // Its moment lies among the failed requests.
+        // The moment lies within the failed requests.
         Finding::FailedRequests { .. } if result.is_broken() => {
             readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
         }
@@ -46,7 +46,7 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
 fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
     let at_us = result.moment.as_ref().filter(|_| result.is_broken())?.at_ms * 1000;
     let (times, from_us, to_us) = match result.finding {
-        // Its moment is that at which the limit was reached.
+        // The moment is when the limit was reached.
         Finding::Unavailable { us, limit_us, .. } => {
             let from_us = at_us.saturating_sub(limit_us);
             (us as f64 / limit_us as f64, from_us, from_us + us)
@@ -54,13 +54,13 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
             (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
         }
-        // Its moment is that of the check, soon after the last of them had ended. How late they were is not known.
+        // The moment is that of the check, soon after the last job finished. How late the jobs were is unknown.
         Finding::JobsNotDone { ref states, limit_us, .. } if states.is_empty() => {
             (1.0, at_us.saturating_sub(limit_us), at_us)
         }
         _ => return None,
     };
-    // A limit of nothing is exceeded infinitely many times.
+    // A limit of zero is exceeded by an infinite factor.
     (times <= EXCEEDED_AT_MOST).then_some((from_us, to_us))
 }
 

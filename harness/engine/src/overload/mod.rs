@@ -1,8 +1,8 @@
-//! Whether this machine was too busy for the probes of a cluster that runs on it. A failure that consists of nothing else than probes
-//! without an answer in time then says nothing of the deployment.
+//! Detects CPU overload of the machine that hosts the cluster. Under overload, a failure that consists only of probe
+//! timeouts says nothing about the deployment.
 //!
-//! - [`limits`]: whether a limit was exceeded only for that
-//! - [`pressure`]: how busy the processors were, and whether a probe could be answered meanwhile
+//! - [`limits`]: whether overload explains an exceeded limit
+//! - [`pressure`]: CPU pressure, and whether it explains a probe timeout
 //! - [`timeouts`]: whether pods were only late, or something else is wrong with them
 
 mod limits;
@@ -27,7 +27,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 const EVERY: Duration = Duration::from_secs(1);
 
-/// Measures how busy the processors are until it is dropped, where the cluster can tell.
+/// Samples CPU pressure until dropped, if the cluster has that capability.
 pub(crate) struct Processors {
     readings: Arc<Mutex<Readings>>,
     measuring: Option<AbortOnDropHandle<()>>,
@@ -42,13 +42,13 @@ impl Processors {
         Self { readings, measuring, begun: ready::now() }
     }
 
-    /// The result, or that nothing is known where it exceeds a limit by little and the machine was overloaded just then.
+    /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded.
     pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
         limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
     }
 
-    /// Why nothing can be said of these pods of a namespace, which have been unready or restarted since then. `None` where something
-    /// else than the time of their answers is wrong, or the machine was not that busy.
+    /// A finding that attributes these pods' unreadiness or restarts since `since` to CPU overload. `None` if anything
+    /// other than timeouts is wrong, or the machine was not that busy.
     pub async fn why_late(
         &self,
         access: &Access,
@@ -71,7 +71,7 @@ impl Processors {
 }
 
 async fn measure(readings: Arc<Mutex<Readings>>) {
-    // The kernel answers from memory: nobody waits for a disk.
+    // Reading `/proc` does not block on disk I/O.
     let read = |file: &str| std::fs::read_to_string(file).unwrap_or_default();
     let mut ticks = tokio::time::interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -92,7 +92,7 @@ fn why_late(
 ) -> Option<Finding> {
     let late = timeouts::only_late(events, pods, since, now)?;
     let pressure = readings.during(late.from_us, late.to_us).filter(|it| it.explains_timeout(late.timeout))?;
-    // They are small and not negative.
+    // The values are small and not negative.
     let whole = |number: f64| number.round() as u32;
     Some(Finding::not_observed(NotObserved::BusyProcessors {
         pods: pods.iter().map(|pod| pod.name_any()).collect(),
@@ -104,8 +104,8 @@ fn why_late(
 }
 
 impl ScenarioContext {
-    /// The result, or that nothing is known where it is broken only because probes of these pods had no answer in time since the
-    /// scenario began, on a machine that was too busy to answer.
+    /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
+    /// machine since the scenario began.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,
@@ -118,7 +118,7 @@ impl ScenarioContext {
         let snapshot = self.view().snapshot();
         let is_its = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
         let present: Vec<Arc<Pod>> = snapshot.pods.iter().filter(is_its).cloned().collect();
-        // What became of one that is gone cannot be told.
+        // The cause cannot be determined for a deleted pod.
         if present.len() < pods.len() {
             return result;
         }
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn only_probes_without_an_answer_on_a_machine_that_is_far_too_busy_say_nothing() {
+    fn only_probe_timeouts_under_overload_are_excused() {
         let (busy, overloaded) = (5, 21);
         let (runs, none) = (json!({"running": {}}), json!({}));
         let ended = |code: i32, reason: &str| json!({"terminated": {"exitCode": code, "reason": reason, "finishedAt": "1970-01-01T00:00:41Z"}});
@@ -175,7 +175,7 @@ mod tests {
         let silent = event("Warning", "Unhealthy", "Liveness probe failed: ");
         let missing = event("Warning", "FailedMount", "secret \"db\" not found");
         let creating = json!({"waiting": {"reason": "ContainerCreating"}});
-        for (why, events, state, last, runnable, says_nothing) in [
+        for (why, events, state, last, runnable, is_excused) in [
             ("a probe timed out", vec![&late], &runs, &none, overloaded, true),
             ("the same on a machine with one cluster", vec![&late], &runs, &none, busy, false),
             ("restarted for it", vec![&late, &killed], &runs, &ended(137, "Error"), overloaded, true),
@@ -183,7 +183,7 @@ mod tests {
             ("a broken program that exits", vec![&late, &killed], &runs, &ended(1, "Error"), overloaded, false),
             ("ended, and by no probe", vec![&late], &runs, &ended(137, "Error"), overloaded, false),
             ("too little memory", vec![&late, &killed], &runs, &ended(137, "OOMKilled"), overloaded, false),
-            ("a port on which nobody listens", vec![&late, &refused], &runs, &none, overloaded, false),
+            ("a closed port", vec![&late, &refused], &runs, &none, overloaded, false),
             ("a probe that is answered with 500", vec![&late, &answers_500], &runs, &none, overloaded, false),
             ("a script that gave up by itself, too", vec![&late, &silent], &runs, &none, overloaded, true),
             ("only a script that says no", vec![&silent], &runs, &none, overloaded, false),
@@ -194,12 +194,12 @@ mod tests {
                 events.into_iter().map(|event| serde_json::from_value(event.clone()).unwrap()).collect();
             let at = |second| Timestamp::from_second(second).unwrap();
             let found = why_late(&events, &[pod(state, last, 0)], at(10), at(60), &readings(runnable));
-            assert_eq!(found.is_some(), says_nothing, "{why}: {found:?}");
+            assert_eq!(found.is_some(), is_excused, "{why}: {found:?}");
         }
     }
 
     #[test]
-    fn a_back_off_says_nothing_only_where_probes_asked_for_every_restart() {
+    fn back_off_is_excused_only_if_probes_caused_every_restart() {
         let events = [
             event("Warning", "Unhealthy", TIMEOUT),
             event("Normal", "Killing", "Container main failed liveness probe, will be restarted"),
@@ -208,10 +208,10 @@ mod tests {
         let events = events.map(|event| serde_json::from_value::<Event>(event).unwrap());
         let killed = json!({"terminated": {"exitCode": 137, "finishedAt": "1970-01-01T00:00:41Z"}});
         let at = |second| Timestamp::from_second(second).unwrap();
-        for (restarts, says_nothing) in [(1, true), (2, false)] {
+        for (restarts, is_excused) in [(1, true), (2, false)] {
             let pod = pod(&json!({"waiting": {"reason": "CrashLoopBackOff"}}), &killed, restarts);
             let found = why_late(&events, &[pod], at(10), at(60), &readings(21));
-            assert_eq!(found.is_some(), says_nothing, "{restarts}: {found:?}");
+            assert_eq!(found.is_some(), is_excused, "{restarts}: {found:?}");
         }
     }
 }

@@ -1,24 +1,25 @@
-//! How busy the processors of this machine were in a time, and whether a probe could be answered meanwhile. Pure.
+//! This machine's CPU pressure over an interval, and whether it explains a probe timeout. Pure.
 
 use std::time::Duration;
 
-/// A probe that starts a program in its container takes about as long where nothing else runs; others take less.
+/// The typical duration of an exec probe on an idle machine; other probes take less.
 const ANSWER: Duration = Duration::from_millis(200);
 
-/// Shorter times are not looked at: when pods start, any machine is busy for some seconds.
+/// The shortest interval considered: any machine is busy for a few seconds when pods start.
 const SHORTEST_US: u64 = 10_000_000;
 
-/// The tasks that can run are counted at single moments. They stand for all of a time only where somebody waited for so much of it.
+/// Runnable tasks are sampled at instants. The samples represent an interval only if tasks waited for a CPU for this
+/// share of it.
 const WAITED_PERCENT: f64 = 90.0;
 
-/// What the kernel has counted until one moment.
+/// A sample of the kernel's CPU counters.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reading {
     /// Microseconds since 1970.
     pub at_us: u64,
     /// For how long at least one task had to wait for a processor, in microseconds.
     pub waited_us: u64,
-    /// The time of all processors, and how much of it the host gave to others, in ticks.
+    /// Total CPU time and steal time, in ticks.
     pub ticks: u64,
     pub stolen: u64,
     /// Tasks that run or wait for a processor at this moment.
@@ -48,20 +49,20 @@ impl Reading {
     }
 }
 
-/// How busy the processors were in a time.
+/// CPU pressure over an interval.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Pressure {
-    /// The share of the time in which somebody waited for a processor.
+    /// The share of the time in which at least one task waited for a CPU.
     pub waited_percent: f64,
-    /// The share of the processors' time that the host gave to others.
+    /// The share of CPU time stolen by the hypervisor.
     pub stolen_percent: f64,
-    /// Tasks that could run at a moment, on average.
+    /// The average number of runnable tasks.
     pub runnable: f64,
     pub processors: u64,
 }
 
 impl Pressure {
-    /// How many times longer than alone on a processor everything took.
+    /// The slowdown factor compared with a dedicated CPU.
     fn slower(&self) -> f64 {
         let is_queue = self.waited_percent >= WAITED_PERCENT;
         let queue = if is_queue { (self.runnable / self.processors as f64).max(1.0) } else { 1.0 };
@@ -78,13 +79,13 @@ impl Pressure {
         self.slower() >= 15.0
     }
 
-    /// Whether a probe may have had no answer within `timeout` only because its answer had to wait for a processor.
+    /// Whether CPU contention alone can explain a probe exceeding `timeout`.
     pub fn explains_timeout(&self, timeout: Duration) -> bool {
         ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()
     }
 }
 
-/// What was read, in the order of time.
+/// Samples in chronological order.
 #[derive(Debug, Default)]
 pub struct Readings(Vec<Reading>);
 
@@ -106,7 +107,7 @@ impl Readings {
             return None;
         }
         let percent = |part: u64, of: u64| (part as f64 * 100.0 / of.max(1) as f64).min(100.0);
-        // Whoever reads runs, too.
+        // Exclude the sampling task itself.
         let runnable: u64 = readings.iter().map(|reading| reading.runnable.saturating_sub(1)).sum();
         Some(Pressure {
             waited_percent: percent(last.waited_us.saturating_sub(first.waited_us), lasted_us),
@@ -122,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_kernel_counts_is_read() {
+    fn parses_kernel_counters() {
         let pressure =
             "some avg10=72.65 avg60=24.72 avg300=6.05 total=20503337\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n";
         let stat =

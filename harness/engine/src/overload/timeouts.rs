@@ -1,5 +1,4 @@
-//! Whether nothing else was wrong with pods than that they were late: their probes had no answer in time, or their containers are still
-//! being created. Pure.
+//! Determines whether pods were only slow: their probes timed out, or their containers are still being created. Pure.
 
 use crate::noticed::{restarts, terminated};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Pod, Probe};
@@ -8,7 +7,8 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How containers end that are told to: by themselves, by `SIGTERM` or by `SIGKILL`. Other exit codes are a program's own.
+/// Exit codes of containers that the kubelet stopped: graceful exit, `SIGTERM`, `SIGKILL`. Other codes come from the
+/// program.
 const EXIT_CODES_OF_KILLED: [i32; 3] = [0, 143, 137];
 
 /// When pods were late. Times are in microseconds since 1970.
@@ -16,11 +16,11 @@ const EXIT_CODES_OF_KILLED: [i32; 3] = [0, 143, 137];
 pub struct Late {
     pub from_us: u64,
     pub to_us: u64,
-    /// The longest that one of their probes waits for an answer.
+    /// The longest timeout of the pods' probes.
     pub timeout: Duration,
 }
 
-/// When these pods were late since then; `None` where one was not, or where anything else is known to be wrong with one.
+/// The interval since `since` in which these pods were late; `None` if one was not, or has any other known problem.
 pub fn only_late(events: &[Event], pods: &[Arc<Pod>], since: Timestamp, now: Timestamp) -> Option<Late> {
     let each = pods.iter().map(|pod| late(events, pod, since, now));
     let each: Vec<Late> = each.collect::<Option<_>>()?;
@@ -43,7 +43,7 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
         let message = event.message.as_deref().unwrap_or_default();
         match event.reason.as_deref() {
             Some("Unhealthy") if is_timeout(message) => times.push((first.max(since), last)),
-            // Scripts give up after a time of their own, and say nothing. That counts only beside attempts without an answer.
+            // Scripts with their own timeout fail without output. That counts only alongside real probe timeouts.
             Some("Unhealthy") if message.trim_end().ends_with(" probe failed:") => {}
             Some("Killing") if is_by_probe(message) => killed += event.count.unwrap_or(1),
             Some("BackOff") if message.starts_with("Back-off restarting ") => is_backing_off = true,
@@ -55,7 +55,7 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
     let was_killed = |end: &ContainerStateTerminated| {
         killed > 0 && end.reason.as_deref() != Some("OOMKilled") && EXIT_CODES_OF_KILLED.contains(&end.exit_code)
     };
-    // Only the last end is known. A program that ended by itself before that counts, too.
+    // Only the last termination is visible, so infer earlier crashes from the restart count.
     let has_crashed = is_backing_off && restarts(pod) > killed;
     if has_crashed || !terminated(pod).into_iter().filter(has_ended).all(was_killed) {
         return None;
@@ -65,7 +65,7 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
     }
     let (first, last) = (times.iter().map(|(first, _)| *first).min()?, times.iter().map(|(_, last)| *last).max()?);
     let us = |time: Timestamp| u64::try_from(time.as_microsecond()).unwrap_or(0);
-    // Events tell whole seconds, and when an attempt was over.
+    // Event times have a resolution of one second and mark the end of an attempt.
     let waited = u64::try_from(timeout.as_micros()).unwrap_or(0);
     Some(Late { from_us: us(first).saturating_sub(waited), to_us: us(last) + 1_000_000, timeout })
 }
@@ -78,13 +78,12 @@ fn times_of(event: &Event) -> Option<(Timestamp, Timestamp)> {
     Some((event.first_timestamp.as_ref().map(|time| time.0).or(once).unwrap_or(last), last))
 }
 
-/// Whether a container was told to end for a probe that failed: `Container web failed liveness probe, will be restarted`.
+/// Whether a container was killed because of a failed probe: `Container web failed liveness probe, will be restarted`.
 fn is_by_probe(message: &str) -> bool {
     ["failed liveness probe", "failed startup probe"].iter().any(|why| message.contains(why))
 }
 
-/// Whether an attempt of a probe had no answer in time, in the words of the kubelet. An answer that says no, and a connection that is
-/// refused, is something else.
+/// Whether the kubelet's message reports a probe timeout, as opposed to a failure response or a refused connection.
 fn is_timeout(message: &str) -> bool {
     if let Some((_, why)) = message.split_once(" probe errored and resulted in unknown state: ") {
         return why.starts_with("rpc error: code = DeadlineExceeded");
@@ -108,7 +107,7 @@ fn longest_timeout(pod: &Pod) -> Duration {
     Duration::from_secs(probes.flatten().map(seconds).max().unwrap_or(1))
 }
 
-/// Whether a node has the pod and is still making its containers.
+/// Whether a container of the pod is in `ContainerCreating`.
 fn is_being_created(pod: &Pod) -> bool {
     let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     let mut waiting = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
