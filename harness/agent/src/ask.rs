@@ -1,5 +1,5 @@
-//! `agent ask`: one request over HTTP, a preflight for CORS, or a WebSocket that is left idle and then used; sent to an address of the
-//! caller's choice, as if the name led there.
+//! `agent ask`: sends one HTTP request or CORS preflight, or opens a WebSocket, leaves it idle and then uses it.
+//! Connects to the given address instead of resolving the host name.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,62 +17,62 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 
 use crate::http_client;
 
-/// Longer than a proxy waits for a connection, which it then tells of.
-const WITHIN: Duration = Duration::from_secs(8);
+/// Longer than a proxy's connect timeout, so that the proxy's own error response is received.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Args)]
 pub struct AskArgs {
     /// `http://…`
     pub url: String,
-    /// Where the request goes, whatever its name leads to.
+    /// Address to connect to, instead of resolving the URL's host.
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub at: SocketAddr,
-    /// Opens a WebSocket, says nothing for so many seconds, and then wants an answer.
+    /// Open a WebSocket, leave it idle for this many seconds, then send a message and expect a reply.
     #[arg(long, value_name = "SECONDS")]
     pub idle: Option<u64>,
-    /// Asks as a browser does on behalf of a page of that origin: whether it may send its request.
+    /// Send a CORS preflight request with this origin.
     #[arg(long, value_name = "ORIGIN", conflicts_with = "idle")]
     pub preflight: Option<String>,
-    /// Sends these cookies, as a client does that was there before.
+    /// Send these cookies, like a returning client.
     #[arg(long, value_name = "NAME=VALUE; …", conflicts_with = "idle")]
     pub cookie: Option<String>,
-    /// Print what the answer says, too.
+    /// Also print the response body.
     #[arg(long)]
     pub body: bool,
-    /// Sends `{}` by `POST`, as clients hand in a job.
+    /// Send `{}` by `POST`, like a client that submits a job.
     #[arg(long, conflicts_with_all = ["idle", "preflight"])]
     pub post: bool,
 }
 
-/// What came of it.
+/// The response to a request.
 #[derive(Debug, Default, Serialize)]
 pub struct Answer {
     pub status: u16,
-    /// The header of that name, where the answer has one.
+    /// `X-Upstream`, if present.
     pub upstream: Option<String>,
-    /// `X-Upstream-Address`, where the answer has it.
+    /// `X-Upstream-Address`, if present.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// `Location`, likewise.
+    /// `Location`, if present.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// What a client sends back as `Cookie`, where the answer sets any.
+    /// The `Cookie` header that a client would send back, if the response sets cookies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cookie: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
-    /// `Access-Control-Allow-Origin`, where the answer has it.
+    /// `Access-Control-Allow-Origin`, if present.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_origin: Option<String>,
-    /// `Access-Control-Allow-Methods`, likewise.
+    /// `Access-Control-Allow-Methods`, if present.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_methods: Option<String>,
 }
 
-/// Asks once.
+/// Sends one request.
 ///
 /// # Errors
-/// There was no answer.
+/// No response was received.
 pub async fn ask(args: &AskArgs) -> Result<Answer> {
     match args.idle {
         None => http(args).await,
@@ -84,7 +84,7 @@ async fn http(args: &AskArgs) -> Result<Answer> {
     let url: reqwest::Url = args.url.parse().context("not a URL")?;
     let host = url.host_str().context("the URL has no host")?.to_owned();
     let client = http_client::plain(|builder| {
-        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(WITHIN)
+        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(REQUEST_TIMEOUT)
     })?;
     let request = match &args.preflight {
         None if args.post => client.post(url).header(header::CONTENT_TYPE, "application/json").body("{}"),
@@ -100,7 +100,7 @@ async fn http(args: &AskArgs) -> Result<Answer> {
     };
     let answer = request.send().await.context("no answer")?;
     let found = |name: &str| text(answer.headers(), name);
-    let told = Answer {
+    let response = Answer {
         status: answer.status().as_u16(),
         upstream: found("x-upstream"),
         address: found("x-upstream-address"),
@@ -110,11 +110,11 @@ async fn http(args: &AskArgs) -> Result<Answer> {
         allow_origin: found("access-control-allow-origin"),
         allow_methods: found("access-control-allow-methods"),
     };
-    let body = if args.body { Some(answer.text().await.context("the answer broke off")?) } else { None };
-    Ok(Answer { body, ..told })
+    let body = if args.body { Some(answer.text().await.context("the response body could not be read")?) } else { None };
+    Ok(Answer { body, ..response })
 }
 
-/// Cookies that an answer sets, as a client sends them back: of several with the same name the last one counts.
+/// The cookies that a response sets, as a `Cookie` header. The last cookie of a name wins.
 fn cookies(headers: &HeaderMap) -> Option<String> {
     let set = headers.get_all(header::SET_COOKIE).into_iter().filter_map(|value| value.to_str().ok());
     let pairs = set.filter_map(|cookie| cookie.split(';').next()?.trim().split_once('='));
@@ -127,26 +127,27 @@ fn text(headers: &HeaderMap, name: &str) -> Option<String> {
     headers.get(name)?.to_str().ok().map(str::to_owned)
 }
 
-/// An answer that has a status and nothing else.
+/// A response with only a status.
 fn only(status: u16) -> Answer {
     Answer { status, ..Answer::default() }
 }
 
 async fn websocket(url: &str, at: SocketAddr, idle: Duration) -> Result<Answer> {
     let stream = TcpStream::connect(at).await.context("no connection")?;
-    let opened = timeout(WITHIN, client_async(url.replacen("http", "ws", 1), stream)).await.context("no answer")?;
+    let opened =
+        timeout(REQUEST_TIMEOUT, client_async(url.replacen("http", "ws", 1), stream)).await.context("no answer")?;
     let mut socket = match opened {
         Ok((socket, _)) => socket,
         Err(Error::Http(answer)) => return Ok(only(answer.status().as_u16())),
         Err(error) => return Err(error).context("the WebSocket could not be opened"),
     };
-    // Whoever closes it meanwhile is noticed at once.
+    // Detects immediately if the peer closes the socket during the idle time.
     tokio::select! {
         () = sleep(idle) => {}
         _ = socket.next() => bail!("the WebSocket was closed while it was idle"),
     }
     socket.send(Message::text("still there?")).await.context("the WebSocket was closed while it was idle")?;
-    match timeout(WITHIN, socket.next()).await.context("no answer over the WebSocket")? {
+    match timeout(REQUEST_TIMEOUT, socket.next()).await.context("no answer over the WebSocket")? {
         Some(Ok(_)) => Ok(only(101)),
         _ => bail!("the WebSocket was closed after it had been idle"),
     }

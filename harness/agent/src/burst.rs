@@ -12,24 +12,24 @@ use serde::Serialize;
 
 use crate::http_client;
 
-/// Requests under way at the same time.
-const AT_ONCE: usize = 16;
+/// Number of concurrent requests.
+const CONCURRENCY: usize = 16;
 
-const WITHIN: Duration = Duration::from_secs(8);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Args)]
 pub struct BurstArgs {
     /// `http://…`
     pub url: String,
-    /// Where the requests go, whatever the URL's name leads to.
+    /// Address to connect to, instead of resolving the URL's host.
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub at: SocketAddr,
-    /// How many there are.
+    /// Number of requests.
     #[arg(long, value_name = "REQUESTS")]
     pub count: u32,
 }
 
-/// What came of them.
+/// The result of a burst.
 #[derive(Debug, Serialize)]
 pub struct Burst {
     /// Answered with 503 or 429 by the proxy itself.
@@ -38,18 +38,18 @@ pub struct Burst {
     pub ms: u64,
 }
 
-/// Sends them all.
+/// Sends all requests.
 ///
 /// # Errors
-/// One of them had no answer.
+/// A request got no response.
 pub async fn burst(args: &BurstArgs) -> Result<Burst> {
     let url: Url = args.url.parse().context("not a URL")?;
     let host = url.host_str().context("the URL has no host")?.to_owned();
     let client = http_client::plain(|builder| {
-        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(WITHIN)
+        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(REQUEST_TIMEOUT)
     })?;
     let began = Instant::now();
-    let mut answers = stream::iter((0..args.count).map(|_| is_refused(&client, &url))).buffer_unordered(AT_ONCE);
+    let mut answers = stream::iter((0..args.count).map(|_| is_refused(&client, &url))).buffer_unordered(CONCURRENCY);
     let mut refused = 0;
     while let Some(answer) = answers.next().await {
         refused += u32::from(answer.context("no answer")?);
@@ -59,10 +59,10 @@ pub async fn burst(args: &BurstArgs) -> Result<Burst> {
 
 async fn is_refused(client: &Client, url: &Url) -> reqwest::Result<bool> {
     let answer = client.get(url.clone()).send().await?;
-    // The proxy adds the header to what a pod has answered.
+    // The proxy adds `X-Upstream` to responses that come from a pod.
     let is_refusal = [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&answer.status());
     let is_refused = is_refusal && !answer.headers().contains_key("x-upstream");
-    // A connection is used again once its answer was read.
+    // A connection is reused only after its response body is read.
     answer.bytes().await?;
     Ok(is_refused)
 }
@@ -76,7 +76,7 @@ mod tests {
     use tokio_util::sync::CancellationToken;
 
     #[tokio::test]
-    async fn what_the_proxy_refuses_counts_and_what_a_pod_refuses_does_not() {
+    async fn only_refusals_by_the_proxy_are_counted() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let busy = || async { (StatusCode::SERVICE_UNAVAILABLE, [("x-upstream", "0.010")]) };
         let router = Router::new()

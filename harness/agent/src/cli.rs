@@ -1,4 +1,4 @@
-//! The command line and the way from it into each part.
+//! The agent's command line, and dispatch to its subcommands.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -13,9 +13,9 @@ use crate::{
     postgres_connections, probe, unsynced, workload,
 };
 
-/// What this program was asked as the agent: it was started as `PROGRAM agent …`, or under the name of a tool that the
-/// agent is. Every program that starts itself again inside a cluster looks here first.
-pub fn asked() -> Option<Vec<OsString>> {
+/// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
+/// implements. Every program that re-executes itself inside a cluster checks this first.
+pub fn agent_arguments() -> Option<Vec<OsString>> {
     let mut arguments = std::env::args_os();
     let program = arguments.next()?;
     let rest: Vec<OsString> = arguments.collect();
@@ -38,45 +38,45 @@ struct Cli {
 enum Command {
     /// Stand in for a service whose image is not available: only answer on its ports.
     Listener(listener::ListenerArgs),
-    /// Use a system and record what came of it.
+    /// Generate load on a system and record the history.
     Workload(workload::WorkloadArgs),
-    /// Tell a running workload what to do.
+    /// Send a command to a running workload.
     Control(workload::ControlArgs),
-    /// Print what every node of the Redis Cluster says of it, and what writes come to, as JSON.
+    /// Print each Redis Cluster node's view of the cluster, and the result of a write to each shard, as JSON.
     RedisClusterView {
-        /// How long one question to one node may take, in milliseconds.
+        /// Timeout of one query to one node, in milliseconds.
         #[arg(long, default_value_t = 2000)]
         timeout_ms: u64,
     },
-    /// Open connections to a PostgreSQL until as many are open as are needed, or it refuses one, and print how many, as JSON.
+    /// Open PostgreSQL connections until the needed number is reached or one is refused, and print the count, as JSON.
     PostgresConnections {
         #[arg(long)]
         needed: u32,
     },
-    /// The commands of `nats` that scripts use.
+    /// The subset of `nats` commands that scripts use.
     Nats(Box<nats_cli::NatsArgs>),
-    /// Stay, so that probes can be run here.
+    /// Keep the container running, so that probes can be executed in it.
     Idle(idle::IdleArgs),
-    /// Write known data and tell what of it is there.
+    /// Write a test dataset, or read it back.
     #[command(subcommand)]
     Dataset(dataset::DatasetCommand),
     /// Write the time to a volume with and without a sync, and note after a power cut what was lost.
     Unsynced(unsynced::UnsyncedArgs),
-    /// Have powers over the pods of this node, while somebody renews the lease.
+    /// Run privileged operations on this node's pods, as long as the lease is renewed.
     #[command(subcommand)]
     Node(node::NodeCommand),
     /// Print whether targets can be reached, as JSON.
     Probe(probe::ProbeArgs),
-    /// Print what a request came to, as JSON.
+    /// Send one request and print the response, as JSON.
     Ask(ask::AskArgs),
     /// Send many requests to a URL at once, and print how many were refused, as JSON.
     Burst(burst::BurstArgs),
-    /// Print how the processes of the container beside this one are confined, as JSON.
+    /// Print how the processes of the target container are confined, as JSON.
     Confinement,
 }
 
 impl Command {
-    /// Whether it runs until TERM, rather than until it is done.
+    /// Whether the command runs until SIGTERM, rather than to completion.
     fn serves(&self) -> bool {
         match self {
             Self::Listener(_) | Self::Workload(_) | Self::Idle(_) | Self::Unsynced(_) => true,
@@ -86,8 +86,8 @@ impl Command {
     }
 }
 
-/// Runs `agent ARGS…` (without the program's name) to its end. Errors go to standard error; the exit code is 0 on
-/// success, 2 for a bad command line, 1 for everything else.
+/// Runs `agent ARGS…` (without the program's name) to completion. Errors go to stderr. The exit code is 0 on success, 2
+/// for an invalid command line, and 1 otherwise.
 pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     let args: Vec<OsString> = std::iter::once(OsString::from("agent")).chain(args).collect();
     match Cli::try_parse_from(&args) {
@@ -97,7 +97,7 @@ pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Err(error) => {
             let code = lifecycle::usage_error(&error);
             if error.use_stderr() && args.get(1).is_some_and(|command| command == "nats") {
-                eprintln!("{}", nats_cli::IS_A_PART);
+                eprintln!("{}", nats_cli::SUBSET_HINT);
             }
             code
         }
@@ -108,7 +108,7 @@ async fn run(command: Command) -> Result<ExitCode> {
     match command {
         Command::Listener(args) => listener::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Workload(args) => workload::run(args).await.map(|()| ExitCode::SUCCESS),
-        Command::Control(args) => workload::say(args).await,
+        Command::Control(args) => workload::send_command(args).await,
         Command::RedisClusterView { timeout_ms } => {
             let view = cluster_view::view(Duration::from_millis(timeout_ms)).await?;
             output::json(&view).map(|()| ExitCode::SUCCESS)

@@ -1,5 +1,5 @@
-//! `agent redis-cluster-view`: what every node of a Redis Cluster says of the cluster, and what a write to every shard
-//! comes to. One JSON document on standard output; a node that does not answer is told of in it and is no error.
+//! `agent redis-cluster-view`: each Redis Cluster node's view of the cluster, and the result of a write to each shard.
+//! Prints one JSON document to stdout. An unresponsive node is reported in the document and does not fail the command.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,38 +14,38 @@ use crate::redis_link::{RedisSettings, Timeouts};
 use crate::settings::env;
 use crate::workload::router::{Range, Router};
 
-/// Keys that the probe writes begin with this; they run out after a minute.
+/// Prefix of the keys that the probe writes. They expire after a minute.
 const PREFIX: &str = "gauntlet-view";
 
 #[derive(Debug, Serialize)]
 pub struct View {
     /// Every configured node, in order.
     pub nodes: Vec<NodeView>,
-    /// One entry per range of slots, after the view of the latest epoch.
+    /// One entry per slot range, according to the view with the latest epoch.
     pub writes: Vec<WriteView>,
-    /// Slots of the ranges that took a write.
+    /// Number of slots in the ranges that accepted a write.
     pub writable_slots: u32,
 }
 
 #[derive(Debug, Serialize)]
 pub struct NodeView {
     pub address: String,
-    /// Why nothing is known of it; everything else is then empty.
+    /// Why the node could not be queried. If set, the other fields are empty.
     pub error: Option<String>,
     /// `master` or `slave`.
     pub role: String,
-    /// Of a replica: whether it follows its primary (`up`).
+    /// For a replica: the status of the link to its primary (`up`).
     pub master_link_status: Option<String>,
     pub connected_replicas: u32,
-    /// How far its data is, in bytes of the replication stream.
+    /// Offset in the replication stream, in bytes.
     pub replication_offset: u64,
-    /// `ok` or `fail`, in its own eyes.
+    /// `ok` or `fail`, as this node reports it.
     pub cluster_state: String,
     pub slots_ok: u32,
     pub known_nodes: u32,
     pub epoch: u64,
     pub node_timeout_ms: Option<u64>,
-    /// Its lines of `CLUSTER NODES`, taken apart.
+    /// The node's parsed `CLUSTER NODES` output.
     pub peers: Vec<Peer>,
 }
 
@@ -55,9 +55,9 @@ pub struct Peer {
     /// `ip:port@bus,hostname` as the node writes it.
     pub address: String,
     pub flags: Vec<String>,
-    /// Of a replica: the id of its primary.
+    /// For a replica: the id of its primary.
     pub primary: Option<String>,
-    /// Whether the link to it is up.
+    /// Whether the link to the peer is up.
     pub connected: bool,
     pub slots: Vec<String>,
 }
@@ -67,20 +67,20 @@ pub struct WriteView {
     pub from: u16,
     pub to: u16,
     pub owner: String,
-    /// Why it did not take a write.
+    /// Why the write failed.
     pub error: Option<String>,
 }
 
-/// Asks the nodes that the environment names, each question for at most `timeout`.
+/// Queries the nodes that the environment names. `timeout` applies to each query.
 ///
 /// # Errors
 /// The environment names no cluster.
 pub async fn view(timeout: Duration) -> Result<View> {
     let settings = RedisSettings::from_env(env)?;
-    ensure!(settings.is_cluster(), "REDIS_CLUSTER_ADDRESSES is not set; it names the nodes to ask");
+    ensure!(settings.is_cluster(), "REDIS_CLUSTER_ADDRESSES is not set; it names the nodes to query");
     let router = Router::new(settings.clone(), Timeouts { connect: timeout, response: timeout });
     let nodes = join_all(settings.cluster.iter().map(|node| node_view(&router, node))).await;
-    // Without anybody's view there are no ranges to write to, which the empty list says.
+    // If no node returns a slot map, there are no ranges to write to and `writes` is empty.
     if let Err(error) = router.refresh().await {
         tracing::warn!("{error:#}");
     }
@@ -92,7 +92,7 @@ pub async fn view(timeout: Duration) -> Result<View> {
 }
 
 async fn node_view(router: &Router, address: &str) -> NodeView {
-    match ask(router, address).await {
+    match query_node(router, address).await {
         Ok(view) => view,
         Err(error) => {
             let mut view = read(address, "", "", "", None);
@@ -102,7 +102,7 @@ async fn node_view(router: &Router, address: &str) -> NodeView {
     }
 }
 
-async fn ask(router: &Router, address: &str) -> Result<NodeView> {
+async fn query_node(router: &Router, address: &str) -> Result<NodeView> {
     let mut connection = router.connect(address).await?;
     let mut pipeline = redis::pipe();
     pipeline.cmd("INFO").arg("replication").cmd("CLUSTER").arg("INFO").cmd("CLUSTER").arg("NODES");
@@ -168,11 +168,11 @@ async fn write(router: &Router, range: &Range) -> Result<()> {
     let mut set = redis::cmd("SET");
     set.arg(key).arg("1").arg("EX").arg(60);
     let answer: Value = set.query_async(&mut connection).await?;
-    ensure!(answer == Value::Okay, "{} did not say OK", range.owner);
+    ensure!(answer == Value::Okay, "{} did not reply OK", range.owner);
     Ok(())
 }
 
-/// A narrow range takes some searching: one slot among 16384 is met after as many keys.
+/// Finds a key in the slot range. For a single slot this takes about 16384 attempts.
 fn key_within(range: &Range) -> Option<String> {
     (0..1_000_000)
         .map(|number| format!("{PREFIX}:{number}"))

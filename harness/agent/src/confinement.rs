@@ -1,6 +1,6 @@
-//! `agent confinement`: what the kernel says of the container whose processes this one sees.
+//! `agent confinement`: reads the security settings of the container whose PID namespace this one shares.
 //!
-//! It needs no rights over these processes: everybody may read `status`, `cmdline` and `mountinfo` in `/proc`.
+//! No privileges are needed: `status`, `cmdline` and `mountinfo` in `/proc` are world-readable.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,32 +9,32 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use gauntlet_core::confinement::{Confinement, Process};
 
-/// Processes by their number, each with that of its parent; 0 stands for one outside.
+/// Processes by PID, each with its parent's PID. 0 means a parent outside the namespace.
 type Processes = BTreeMap<u32, (u32, Process)>;
 
 /// Where Kubernetes mounts the token of a service account, below `/run` or `/var/run`.
 const TOKEN: &str = "/secrets/kubernetes.io/serviceaccount";
 
-/// Reads it from `proc`, which is `/proc` but for tests.
+/// Reads the confinement from `proc`, which is `/proc` except in tests.
 ///
 /// # Errors
-/// Only this container's own processes are there, or the kernel does not say what is asked for.
+/// Only this container's own processes are visible, or the kernel does not report a required field.
 pub fn read(proc: &Path) -> Result<Confinement> {
     let first = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
     if is_idle(&first) {
         bail!("the container runtime does not show the processes of the other container");
     }
     let mountinfo = fs::read_to_string(proc.join("1/mountinfo")).context("the mounts cannot be read")?;
-    let processes = of_first(&processes(proc)?);
+    let processes = init_and_descendants(&processes(proc)?);
     if processes.is_empty() {
-        bail!("the first process has ended");
+        bail!("the first process has exited");
     }
     let has_read_only_root = has_read_only_root(&mountinfo).context("no root file system is mounted")?;
     let token = mounts(&mountinfo).map(|(place, _)| place).find(|place| place.ends_with(TOKEN)).map(str::to_owned);
     Ok(Confinement { processes, has_read_only_root, token })
 }
 
-/// Whether a command line is that of `agent idle`, which is the first process where a container has only its own.
+/// Whether a command line is that of `agent idle`, which is PID 1 if the PID namespace is not shared.
 fn is_idle(command: &[u8]) -> bool {
     let mut words = command.split(|byte| *byte == 0);
     words.any(|word| word == b"idle") && words.any(|word| word.starts_with(b"--seconds="))
@@ -44,25 +44,26 @@ fn processes(proc: &Path) -> Result<Processes> {
     let mut processes = Processes::new();
     for entry in fs::read_dir(proc).context("the processes cannot be listed")? {
         let Some(id) = entry?.file_name().to_str().and_then(|name| name.parse().ok()) else { continue };
-        // Others may end at any time.
+        // A process may exit at any time.
         let Ok(status) = fs::read_to_string(proc.join(format!("{id}/status"))) else { continue };
-        let process = process(id, &status).with_context(|| format!("the status of process {id} lacks something"))?;
+        let process =
+            process(id, &status).with_context(|| format!("the status of process {id} lacks a required field"))?;
         processes.insert(id, process);
     }
     Ok(processes)
 }
 
-/// The first process and all that descend from it. What was started from outside, such as this program, does not.
-fn of_first(processes: &Processes) -> Vec<Process> {
+/// PID 1 and its descendants. Excludes processes started from outside, such as this program.
+fn init_and_descendants(processes: &Processes) -> Vec<Process> {
     let descends = |id: u32| {
-        // Every process has fewer ancestors than there are processes; numbers may have been given anew meanwhile.
+        // Bounded by the number of processes, since PID reuse during the scan could create a cycle.
         let ancestors = std::iter::successors(Some(id), |id| processes.get(id).map(|(parent, _)| *parent));
         ancestors.take(processes.len() + 1).any(|id| id == 1)
     };
     processes.iter().filter(|(id, _)| descends(**id)).map(|(_, (_, process))| process.clone()).collect()
 }
 
-/// A process and the number of its parent, from its `status`. `None` where the kernel does not say everything.
+/// Parses a `status` file into the parent's PID and the process. `None` if a field is missing.
 fn process(id: u32, status: &str) -> Option<(u32, Process)> {
     let field = |name: &str| {
         let mut lines = status.lines();
@@ -83,7 +84,7 @@ fn process(id: u32, status: &str) -> Option<(u32, Process)> {
     Some((field("PPid")?.parse().ok()?, process))
 }
 
-/// Mount points, and whether each is read-only: by itself or with its whole file system.
+/// Mount points, and whether each is read-only by its mount options or its superblock options.
 fn mounts(mountinfo: &str) -> impl Iterator<Item = (&str, bool)> {
     mountinfo.lines().filter_map(|line| {
         let (mount, file_system) = line.split_once(" - ")?;
@@ -94,7 +95,7 @@ fn mounts(mountinfo: &str) -> impl Iterator<Item = (&str, bool)> {
     })
 }
 
-/// What was mounted last covers what was there before.
+/// The last mount on `/` hides earlier ones.
 fn has_read_only_root(mountinfo: &str) -> Option<bool> {
     mounts(mountinfo).filter(|(place, _)| *place == "/").map(|(_, is_read_only)| is_read_only).last()
 }
@@ -111,7 +112,7 @@ mod tests {
         )
     }
 
-    /// A container with two processes, beside which this program runs.
+    /// A fake `/proc`: a target container with two processes, plus this program.
     fn proc(first: &str, mounts: &str) -> tempfile::TempDir {
         let proc = tempfile::tempdir().unwrap();
         for (id, name, parent) in [(1, "server", 0), (8, "idle", 0), (12, "worker", 1), (20, "agent", 0)] {
@@ -141,13 +142,13 @@ mod tests {
     }
 
     #[test]
-    fn a_container_that_sees_only_itself_says_so() {
+    fn unshared_pid_namespace_is_an_error() {
         let error = read(proc("/gauntlet\0agent\0idle\0--seconds=9\0", MOUNTS).path()).unwrap_err();
         assert!(error.to_string().contains("does not show the processes"), "{error}");
     }
 
     #[test]
-    fn a_kernel_that_does_not_say_everything_is_not_believed() {
+    fn status_with_a_missing_field_is_rejected() {
         let complete = status("server", 0, "0");
         assert!(process(1, &complete).is_some());
         for field in ["Uid", "CapBnd", "NoNewPrivs", "Seccomp"] {
@@ -156,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn the_root_is_what_was_mounted_there_last() {
+    fn last_mount_on_root_wins() {
         for (mounts, expected) in [
             ("1 0 0:1 / / rw - overlay overlay rw", Some(false)),
             ("1 0 0:1 / / rw - overlay overlay ro", Some(true)),

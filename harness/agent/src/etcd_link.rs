@@ -1,5 +1,5 @@
-//! How to reach etcd: the JSON gateway that each member has beside gRPC. Each request goes to one member, so that it is known who
-//! answers.
+//! An etcd client that uses each member's JSON gRPC gateway. Each request goes to one member, so that the responding
+//! member is known.
 
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
@@ -17,21 +17,22 @@ use serde_json::{Value, json};
 use crate::http_client;
 use crate::settings::required;
 
-/// Keys of one answer.
+/// Number of keys per response.
 const PAGE: usize = 1000;
 
-/// How the gateway tells that a request was cancelled, which may have been under way: by releases of etcd up to 3.5, and later ones.
+/// The gateway's status for a cancelled request, which may have taken effect: 408 up to etcd 3.5, 499 in later
+/// releases.
 const CANCELLED: [u16; 2] = [408, 499];
 
-/// Before all keys, and as the end of a range behind them.
+/// As a range's start, sorts before all keys. As its end, means "no upper bound".
 const EVERYTHING: &[u8] = &[0];
 
-/// Why there is no answer.
+/// Why a request failed.
 #[derive(Debug)]
 pub enum Failure {
-    /// It is certain that nothing was done.
+    /// The request definitely had no effect.
     Refused(String),
-    /// It may have been done, or may still be.
+    /// The request may have taken effect, or still may.
     Unknown(String),
 }
 
@@ -45,16 +46,16 @@ impl Display for Failure {
 
 impl Error for Failure {}
 
-/// A key as the store has it.
+/// A stored key with its value and revisions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyValue {
     pub key: String,
     pub value: Vec<u8>,
-    /// In which it was made.
+    /// The revision in which the key was created.
     pub created: u64,
-    /// In which it was last written.
+    /// The revision in which the key was last written.
     pub modified: u64,
-    /// How often it was written since it was made.
+    /// Number of writes since the key was created.
     pub version: u64,
 }
 
@@ -101,10 +102,10 @@ struct Status {
     leader: String,
 }
 
-/// Numbers of 64 bits are strings in this JSON.
+/// The gateway encodes 64-bit numbers as strings.
 fn number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     let text = String::deserialize(deserializer)?;
-    text.parse().map_err(|_| D::Error::custom(format!("`{text}` is no number")))
+    text.parse().map_err(|_| D::Error::custom(format!("`{text}` is not a number")))
 }
 
 impl Pair {
@@ -123,7 +124,7 @@ impl Pair {
 #[derive(Clone, Debug)]
 pub struct EtcdClient {
     http: Client,
-    /// `http://HOST:PORT` of each.
+    /// `http://HOST:PORT` of each member.
     endpoints: Vec<String>,
 }
 
@@ -131,38 +132,38 @@ impl EtcdClient {
     /// Takes the members from `ETCD_ENDPOINTS`. A request may take up to `timeout`.
     ///
     /// # Errors
-    /// It is not set.
+    /// `ETCD_ENDPOINTS` is unset or invalid.
     pub fn from_env(timeout: Duration) -> Result<Self> {
         let endpoints = required("ETCD_ENDPOINTS")?;
         let endpoints: Vec<String> = endpoints.split(',').map(|it| it.trim_end_matches('/').to_owned()).collect();
         ensure!(
             endpoints.iter().all(|it| it.starts_with("http://")),
-            "ETCD_ENDPOINTS are URLs such as http://etcd-0:2379"
+            "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"
         );
         let http = http_client::plain(|builder| builder.timeout(timeout).no_proxy())?;
         Ok(Self { http, endpoints })
     }
 
-    /// Asks one member; beyond the last one it begins with the first again.
+    /// Sends a request to one member. The index wraps around.
     async fn post<T: DeserializeOwned>(&self, member: usize, path: &str, body: &Value) -> Result<T, Failure> {
         let endpoint = &self.endpoints[member % self.endpoints.len()];
         let sent = self.http.post(format!("{endpoint}/v3/{path}")).json(body).send().await;
         let answer = sent.map_err(|error| match error.is_connect() {
-            true => Failure::Refused(told(error)),
-            false => Failure::Unknown(told(error)),
+            true => Failure::Refused(error_chain(error)),
+            false => Failure::Unknown(error_chain(error)),
         })?;
         let status = answer.status();
-        let text = answer.text().await.map_err(|error| Failure::Unknown(told(error)))?;
+        let text = answer.text().await.map_err(|error| Failure::Unknown(error_chain(error)))?;
         if status.is_success() {
             return serde_json::from_str(&text)
-                .map_err(|error| Failure::Unknown(format!("no answer of etcd: {error}")));
+                .map_err(|error| Failure::Unknown(format!("invalid response from etcd: {error}")));
         }
         let why = format!("{endpoint} answers with {status}: {}", text.trim());
         let is_refusal = status.is_client_error() && !CANCELLED.contains(&status.as_u16());
         Err(if is_refusal { Failure::Refused(why) } else { Failure::Unknown(why) })
     }
 
-    /// Asks one member after the other until one answers.
+    /// Tries each member in turn until one succeeds.
     async fn post_any<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T, Failure> {
         let mut answer = self.post(0, path, body).await;
         for member in 1..self.endpoints.len() {
@@ -174,27 +175,27 @@ impl EtcdClient {
         answer
     }
 
-    /// Writes a key through one member: the revision that the store has since.
+    /// Writes a key through one member and returns the store's new revision.
     ///
     /// # Errors
-    /// It was not acknowledged.
+    /// The write was not acknowledged.
     pub async fn put(&self, member: usize, key: &str, value: &[u8]) -> Result<u64, Failure> {
-        let done: Done = self.post(member, "kv/put", &putting(key, value)).await?;
+        let done: Done = self.post(member, "kv/put", &put_body(key, value)).await?;
         Ok(done.header.revision)
     }
 
-    /// The same through any member.
+    /// Writes a key through any member.
     ///
     /// # Errors
-    /// None of them has acknowledged it.
+    /// No member acknowledged the write.
     pub async fn put_any(&self, key: &str, value: &[u8]) -> Result<(), Failure> {
-        self.post_any::<Done>("kv/put", &putting(key, value)).await.map(drop)
+        self.post_any::<Done>("kv/put", &put_body(key, value)).await.map(drop)
     }
 
     /// The revision in which a key was last written, by a linearizable read of one member. `None` where there is no such key.
     ///
     /// # Errors
-    /// The member does not answer, or cannot ask the others.
+    /// The member does not respond, or cannot reach a quorum.
     pub async fn revision(&self, member: usize, key: &str) -> Result<Option<u64>, Failure> {
         let range: Range = self.post(member, "kv/range", &json!({"key": STANDARD.encode(key)})).await?;
         Ok(range.kvs.first().map(|pair| pair.mod_revision))
@@ -203,15 +204,15 @@ impl EtcdClient {
     /// All keys that begin with `prefix`, which is not empty, by linearizable reads.
     ///
     /// # Errors
-    /// No member gives them.
+    /// No member returns the keys.
     pub async fn list(&self, prefix: &str) -> Result<Vec<KeyValue>> {
-        let (mut from, end) = (prefix.as_bytes().to_vec(), STANDARD.encode(behind(prefix)));
+        let (mut from, end) = (prefix.as_bytes().to_vec(), STANDARD.encode(prefix_end(prefix)));
         let mut all = Vec::new();
         loop {
             let question = json!({"key": STANDARD.encode(&from), "range_end": end, "limit": PAGE.to_string()});
             let range: Range = self.post_any("kv/range", &question).await?;
             for pair in range.kvs {
-                all.push(pair.decoded().context("etcd sent what is no base64")?);
+                all.push(pair.decoded().context("etcd sent invalid base64")?);
             }
             let Some(last) = all.last().filter(|_| range.more) else { return Ok(all) };
             from = [last.key.as_bytes(), &[0]].concat();
@@ -221,15 +222,15 @@ impl EtcdClient {
     /// Deletes all keys that begin with `prefix`, which is not empty.
     ///
     /// # Errors
-    /// No member has acknowledged it.
+    /// No member acknowledged the deletion.
     pub async fn delete(&self, prefix: &str) -> Result<(), Failure> {
-        self.delete_range(prefix.as_bytes(), &behind(prefix)).await
+        self.delete_range(prefix.as_bytes(), &prefix_end(prefix)).await
     }
 
     /// Deletes all keys there are.
     ///
     /// # Errors
-    /// No member has acknowledged it.
+    /// No member acknowledged the deletion.
     pub async fn delete_everything(&self) -> Result<(), Failure> {
         self.delete_range(EVERYTHING, EVERYTHING).await
     }
@@ -239,7 +240,7 @@ impl EtcdClient {
         self.post_any::<Done>("kv/deleterange", &range).await.map(drop)
     }
 
-    /// What each member says of itself and of its leader, or why it says nothing.
+    /// Each member's status and leader, or the error from querying it.
     pub async fn members(&self) -> Value {
         let members = self.endpoints.iter().enumerate().map(async |(member, endpoint)| {
             match self.post::<Status>(member, "maintenance/status", &json!({})).await {
@@ -253,22 +254,22 @@ impl EtcdClient {
     }
 }
 
-fn putting(key: &str, value: &[u8]) -> Value {
+fn put_body(key: &str, value: &[u8]) -> Value {
     json!({"key": STANDARD.encode(key), "value": STANDARD.encode(value)})
 }
 
-/// The first key behind all that begin with `prefix`.
-fn behind(prefix: &str) -> Vec<u8> {
+/// The first key after all keys that begin with `prefix`.
+fn prefix_end(prefix: &str) -> Vec<u8> {
     let mut end = prefix.as_bytes().to_vec();
-    // No byte of UTF-8 is the greatest.
+    // UTF-8 never contains 0xFF, so this cannot overflow.
     if let Some(last) = end.last_mut() {
         *last += 1;
     }
     end
 }
 
-/// An error with its causes.
-fn told(error: reqwest::Error) -> String {
+/// Formats an error with its causes.
+fn error_chain(error: reqwest::Error) -> String {
     format!("{:#}", anyhow::Error::new(error))
 }
 
@@ -293,7 +294,7 @@ mod tests {
 
     #[test]
     fn a_prefix_ends_before_the_next_one() {
-        assert_eq!(behind("a/"), b"a0");
-        assert!("a/zzz".as_bytes() < &behind("a/")[..] && "a0".as_bytes() >= &behind("a/")[..]);
+        assert_eq!(prefix_end("a/"), b"a0");
+        assert!("a/zzz".as_bytes() < &prefix_end("a/")[..] && "a0".as_bytes() >= &prefix_end("a/")[..]);
     }
 }

@@ -1,4 +1,4 @@
-//! Server-sent events of stand-ins: a stream that stays open and says so now and then.
+//! Server-sent events for stand-ins: a stream that stays open and sends periodic events.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use http::header;
 
 pub const CONTENT_TYPE: &str = "text/event-stream";
 
-/// Between two events.
+/// Interval between events.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Answers a request for a stream of events; `None` for any other.

@@ -1,4 +1,4 @@
-//! Clients for HTTP that also start where there are no certificate authorities, as in an image with this program alone.
+//! HTTP clients that also work without CA certificates, as in an image that contains only this program.
 
 use anyhow::{Context, Result};
 use reqwest::{Client, ClientBuilder};
@@ -6,7 +6,7 @@ use reqwest::{Client, ClientBuilder};
 /// A client that trusts the machine's certificate authorities. Where there are none it is for plain HTTP only.
 ///
 /// # Errors
-/// What was configured does not fit together.
+/// The client configuration is invalid.
 pub fn client(configure: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Client> {
     configure(Client::builder()).build().or_else(|_| plain(&configure))
 }

@@ -1,4 +1,4 @@
-//! Serving HTTP until told to stop.
+//! An HTTP server with graceful shutdown.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -13,10 +13,10 @@ use http::{HeaderValue, Version};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-/// How long open requests may take to finish after the end was announced.
+/// Time that in-flight requests get to finish after shutdown begins.
 const FINISH: Duration = Duration::from_secs(5);
 
-/// Binds `address` now, so that the caller learns of a taken port at once.
+/// Binds `address` immediately, so that a port conflict is reported early.
 ///
 /// # Errors
 /// The address cannot be bound.
@@ -24,8 +24,9 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("{address} could not be listened on"))
 }
 
-/// The router, whose answers say `Connection: close` once `leaving` is cancelled. A server that closes an idle connection itself may do so
-/// under a request, which then fails (RFC 9112, 9.5). HTTP/2 has GOAWAY for this, and an upgrade keeps its own header.
+/// Adds `Connection: close` to the router's responses once `leaving` is cancelled. A server that closes an idle
+/// connection itself may race with a request, which then fails (RFC 9112, 9.5). HTTP/2 uses GOAWAY instead, and an
+/// upgrade keeps its own header.
 pub fn closing_connections(router: Router, leaving: CancellationToken) -> Router {
     router.layer(map_response(move |version: Version, mut answer: Response| {
         if leaving.is_cancelled() && version < Version::HTTP_2 {
@@ -38,7 +39,7 @@ pub fn closing_connections(router: Router, leaving: CancellationToken) -> Router
 /// Serves until `stop`, then lets open requests finish.
 ///
 /// # Errors
-/// The listener broke.
+/// The listener failed.
 pub async fn serve<L>(listener: L, router: Router, stop: CancellationToken) -> Result<()>
 where
     L: Listener<Addr: std::fmt::Debug>,
@@ -49,7 +50,7 @@ where
         tokio::time::sleep(FINISH).await;
     };
     tokio::select! {
-        ended = served.into_future() => ended.context("the HTTP listener broke"),
+        ended = served.into_future() => ended.context("the HTTP listener failed"),
         () = too_late => Ok(()),
     }
 }
@@ -60,7 +61,7 @@ mod tests {
     use crate::{http_client, listener};
 
     #[tokio::test]
-    async fn clients_are_told_to_close_their_connections_before_the_server_ends() {
+    async fn responses_have_connection_close_before_shutdown() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let bound = bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
         let url = format!("http://{}/health", bound.local_addr().unwrap());
@@ -68,10 +69,10 @@ mod tests {
         let router = closing_connections(listener::router(), leaving.clone());
         let server = tokio::spawn(serve(bound, router, CancellationToken::new()));
         let client = http_client::plain(|builder| builder.no_proxy()).unwrap();
-        let told = async || client.get(&url).send().await.unwrap().headers().get(CONNECTION).cloned();
-        assert_eq!(told().await, None);
+        let connection_header = async || client.get(&url).send().await.unwrap().headers().get(CONNECTION).cloned();
+        assert_eq!(connection_header().await, None);
         leaving.cancel();
-        assert_eq!(told().await.unwrap(), "close");
+        assert_eq!(connection_header().await.unwrap(), "close");
         server.abort();
     }
 }

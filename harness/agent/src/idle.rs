@@ -1,7 +1,8 @@
-//! `agent idle`: stays until told to end, so that probes can be run in its place, and answers on some ports meanwhile.
+//! `agent idle`: runs until SIGTERM, so that probes can be executed in its container, and accepts connections on some
+//! ports.
 //!
-//! It ends by itself after a time: a container that was added to somebody's pod cannot be removed from it, and nobody may
-//! be left to end it.
+//! It also exits after a timeout: an ephemeral container cannot be removed from a pod, and the run that added it may
+//! have died.
 
 use std::time::Duration;
 
@@ -16,12 +17,12 @@ pub struct IdleArgs {
     /// TCP ports on which connections are accepted, and closed at once.
     #[arg(long, value_delimiter = ',')]
     listen: Vec<u16>,
-    /// After this many seconds it ends by itself.
+    /// Exit after this many seconds.
     #[arg(long, default_value_t = 600)]
     seconds: u64,
 }
 
-/// Stays.
+/// Waits for SIGTERM or the timeout.
 ///
 /// # Errors
 /// A port cannot be listened on.

@@ -1,22 +1,22 @@
-//! Jobs, for stand-ins of systems of which no more is known than that one program accepts work and another does it. Each job is a row of
-//! the system's own PostgreSQL.
+//! A generic job queue for stand-ins, where one program accepts work and another executes it. Each job is a row in the
+//! system's own PostgreSQL.
 //!
-//! A job is accepted once its row is committed. A worker has it for a visibility time-out, after which others take it: the worker may be
-//! dead. Each run that comes to its end counts, also where another has the job by then, so that a job done twice has two ends. Only a run
-//! that a fault held up for long leaves a job that was taken again. The beginning of each run is written down before its work, so that one
-//! of which nobody tells the end is known, too.
+//! A job is accepted once its row is committed. A worker holds it for a visibility timeout, after which other workers
+//! may claim it, since the first may have died. Every completed run is counted, even if another worker has claimed the
+//! job since, so a job executed twice has two completions. Only a run that a fault delayed for long skips a job that
+//! was claimed again. Each run's start is recorded before its work, so that runs that never complete are known too.
 //!
-//! A program creates the tables on its first connection. After that only a new job brings them back: where they were deleted, a restore may
-//! be about to create them, and would fail if an idle worker came first.
+//! A program creates the tables on its first connection. After that, only a new job recreates them: if they were
+//! dropped, a restore may be about to create them, and would fail if an idle worker did so first.
 //!
 //! | environment of workers | meaning (default) |
 //! |---|---|
 //! | `JOB_DURATION_MS` | how long the work of a job takes (200) |
-//! | `JOB_VISIBILITY_MS` | for how long a job that was taken is kept from other workers (15000) |
-//! | `JOB_BATCH` | how many jobs are taken at a time (32, as many as run at a time) |
-//! | `JOB_CONFIRM_FIRST` | set: jobs are confirmed when they are taken, and nobody takes them again |
-//! | `JOB_RESET_AT_START` | set: a worker that starts takes jobs that others have |
-//! | `JOB_RUN_TWICE` | set: the work of a job is done twice at the same time, and its end told once |
+//! | `JOB_VISIBILITY_MS` | how long a claimed job is hidden from other workers (15000) |
+//! | `JOB_BATCH` | how many jobs are claimed at a time (32, the worker's concurrency) |
+//! | `JOB_CONFIRM_FIRST` | set: jobs are acknowledged when claimed, and never redelivered |
+//! | `JOB_RESET_AT_START` | set: a starting worker claims jobs that other workers hold |
+//! | `JOB_RUN_TWICE` | set: each job is executed twice concurrently, and one completion is recorded |
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -41,10 +41,10 @@ use tokio_util::sync::CancellationToken;
 use crate::postgres_link::{self, with_cause};
 use crate::settings::{env, millis};
 
-/// How a system tells of the runs of a job, for stand-ins of single systems too.
+/// The format in which a system reports a job's runs. Also used by system-specific stand-ins.
 pub use gauntlet_core::history::JobRun;
 
-/// The lock is for programs that do this at the same time, which `IF NOT EXISTS` does not allow for.
+/// The advisory lock serializes concurrent creation, which `IF NOT EXISTS` does not handle.
 const CREATE_TABLES: &str = "SELECT pg_advisory_xact_lock(hashtext('gauntlet_jobs')); \
     CREATE TABLE IF NOT EXISTS gauntlet_jobs (\
     id text PRIMARY KEY, \
@@ -66,19 +66,20 @@ const RUNS: &str = "SELECT json_agg(json_strip_nulls(json_build_object(\
     'ended_us', (extract(epoch FROM ended_at) * 1000000)::bigint))) \
     FROM gauntlet_runs WHERE job = gauntlet_jobs.id";
 
-/// How long the database may take to answer.
-const ANSWER: Duration = Duration::from_secs(3);
+/// Timeout of a database query.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A run that takes so many seconds was held up. Less than the visibility time-out, before which nobody else has the job.
+/// A run that takes this many seconds counts as delayed. Less than the visibility timeout, before which no other worker
+/// has the job.
 const HELD_UP_SECONDS: u32 = 10;
 
-/// Between two looks for jobs where there were none, and between two attempts to tell an end.
+/// Poll interval when there are no jobs, and retry interval for recording a run.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// How many jobs a worker does at a time.
-const AT_ONCE: usize = 32;
+/// Number of jobs that a worker runs concurrently.
+const CONCURRENCY: usize = 32;
 
-/// The jobs in their database, over one connection that is made again when it fails.
+/// The job queue's database, over one connection that is reopened after a failure.
 #[derive(Clone)]
 pub struct Jobs {
     server: Config,
@@ -87,35 +88,36 @@ pub struct Jobs {
 }
 
 impl Jobs {
-    /// Those of a database: by the variable that has its URL, or by a URL with `{NAME}` for values of variables.
+    /// `place` is the name of a variable that holds the database URL, or a URL with `{NAME}` placeholders for
+    /// variables.
     ///
     /// # Errors
-    /// A variable is not set, or there is no such URL.
+    /// A variable is not set, or the URL is invalid.
     pub fn of(place: &str) -> Result<Self> {
         let mut server = postgres_link::of_system(place)?;
-        server.connect_timeout(ANSWER).application_name("gauntlet");
+        server.connect_timeout(QUERY_TIMEOUT).application_name("gauntlet");
         Ok(Self { server, client: Arc::default(), has_created_tables: Arc::default() })
     }
 
-    /// The rows of the answer. Without tables there are no jobs, and so no rows.
-    async fn ask(&self, statement: &str) -> Result<Vec<SimpleQueryRow>> {
-        Ok(self.ask_tables(statement).await?.unwrap_or_default())
+    /// Runs a statement and returns its rows, or no rows if the tables do not exist.
+    async fn query(&self, statement: &str) -> Result<Vec<SimpleQueryRow>> {
+        Ok(self.query_if_tables_exist(statement).await?.unwrap_or_default())
     }
 
-    /// Commits the row of a job, unless it is there.
+    /// Commits a job's row, unless it exists.
     async fn accept(&self, id: &str) -> Result<()> {
         let insert = format!("INSERT INTO gauntlet_jobs (id) VALUES ('{id}') ON CONFLICT (id) DO NOTHING");
-        if self.ask_tables(&insert).await?.is_none() {
-            self.ask_tables(&format!("{CREATE_TABLES}; {insert}"))
+        if self.query_if_tables_exist(&insert).await?.is_none() {
+            self.query_if_tables_exist(&format!("{CREATE_TABLES}; {insert}"))
                 .await?
                 .context("the table of jobs does not exist")?;
         }
         Ok(())
     }
 
-    /// The rows of the answer, or `None` where a table does not exist.
-    async fn ask_tables(&self, statement: &str) -> Result<Option<Vec<SimpleQueryRow>>> {
-        let answer = timeout(ANSWER, async {
+    /// Runs a statement and returns its rows, or `None` if a table does not exist.
+    async fn query_if_tables_exist(&self, statement: &str) -> Result<Option<Vec<SimpleQueryRow>>> {
+        let answer = timeout(QUERY_TIMEOUT, async {
             let client = self.client().await.map_err(with_cause)?;
             match client.simple_query(statement).await {
                 Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(None),
@@ -150,7 +152,8 @@ impl Jobs {
     }
 }
 
-/// `POST /api/v1/jobs` hands in a job, whose id is the `Idempotency-Key` or a new one. `GET /api/v1/jobs/{id}` tells how it stands.
+/// `POST /api/v1/jobs` submits a job, whose id is the `Idempotency-Key` or a new UUID. `GET /api/v1/jobs/{id}` returns
+/// its status.
 pub fn api(jobs: Jobs) -> Router {
     Router::new().route("/api/v1/jobs", post(submit)).route("/api/v1/jobs/{id}", get(show)).with_state(jobs)
 }
@@ -171,7 +174,8 @@ async fn show(State(jobs): State<Jobs>, Path(id): Path<String>) -> Response {
     if !is_word(&id) {
         return refuse(StatusCode::BAD_REQUEST, "no job has such an id");
     }
-    match jobs.ask(&format!("SELECT status, cardinality(ended), ({RUNS}) FROM gauntlet_jobs WHERE id = '{id}'")).await {
+    match jobs.query(&format!("SELECT status, cardinality(ended), ({RUNS}) FROM gauntlet_jobs WHERE id = '{id}'")).await
+    {
         Ok(rows) => match rows.first() {
             Some(row) => {
                 let ends: u32 = row.get(1).and_then(|ends| ends.parse().ok()).unwrap_or(0);
@@ -188,12 +192,12 @@ fn refuse(status: StatusCode, error: &str) -> Response {
     (status, Json(json!({"error": error}))).into_response()
 }
 
-/// Ids become part of statements.
+/// Whether an id is safe to interpolate into SQL.
 fn is_word(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
 
-/// How a worker goes about its work.
+/// A job worker and its settings.
 pub struct Worker {
     work: Duration,
     visibility: Duration,
@@ -207,26 +211,26 @@ pub struct Worker {
 struct Run {
     id: String,
     number: u32,
-    /// From when on it was held up, by the clock of the database and as that writes it.
+    /// The time from which the run counts as delayed, in the database's clock and format.
     late: String,
 }
 
 impl Worker {
     /// # Errors
-    /// A setting is no number.
+    /// A setting is not a number.
     pub fn from_env() -> Result<Self> {
-        let batch = env("JOB_BATCH").map_or(Ok(AT_ONCE), |text| text.parse());
+        let batch = env("JOB_BATCH").map_or(Ok(CONCURRENCY), |text| text.parse());
         Ok(Self {
             work: millis("JOB_DURATION_MS", 200)?,
             visibility: millis("JOB_VISIBILITY_MS", 15_000)?,
-            batch: batch.context("JOB_BATCH is no number of jobs")?,
+            batch: batch.context("JOB_BATCH is not a number")?,
             confirms_first: env("JOB_CONFIRM_FIRST").is_some(),
             resets_at_start: env("JOB_RESET_AT_START").is_some(),
             runs_twice: env("JOB_RUN_TWICE").is_some(),
         })
     }
 
-    /// Takes jobs and does them until told to end; then it finishes those that it has.
+    /// Claims and runs jobs until shutdown, then finishes those already claimed.
     pub async fn run(self, jobs: Jobs, shutdown: CancellationToken) {
         let mut starts = true;
         while !shutdown.is_cancelled() {
@@ -236,19 +240,19 @@ impl Worker {
                     taken
                 }
                 Err(error) => {
-                    tracing::warn!("no jobs can be taken, trying again: {error:#}");
+                    tracing::warn!("jobs cannot be claimed, retrying: {error:#}");
                     vec![]
                 }
             };
             if taken.is_empty() {
                 tokio::select! { () = sleep(PAUSE) => {}, () = shutdown.cancelled() => {} }
             }
-            stream::iter(taken).for_each_concurrent(AT_ONCE, |run| self.bring_to_end(&jobs, run)).await;
+            stream::iter(taken).for_each_concurrent(CONCURRENCY, |run| self.complete(&jobs, run)).await;
         }
     }
 
     async fn take(&self, jobs: &Jobs, starts: bool) -> Result<Vec<Run>> {
-        let rows = jobs.ask(&self.taking(starts)).await?;
+        let rows = jobs.query(&self.claim_sql(starts)).await?;
         let run = |row: &SimpleQueryRow| {
             let [id, number, late] = [row.get(0)?, row.get(1)?, row.get(2)?];
             Some(Run { id: id.to_owned(), number: number.parse().ok()?, late: late.to_owned() })
@@ -256,8 +260,8 @@ impl Worker {
         Ok(rows.iter().filter_map(run).collect())
     }
 
-    /// The statement that takes jobs and gives each with the number of its run.
-    fn taking(&self, starts: bool) -> String {
+    /// The statement that claims jobs and returns each with its run number.
+    fn claim_sql(&self, starts: bool) -> String {
         let free = if starts && self.resets_at_start { "true" } else { "taken_until < now()" };
         let until = match self.confirms_first {
             true => "'infinity'".to_owned(),
@@ -273,8 +277,8 @@ impl Worker {
         )
     }
 
-    /// Does the work and tells its end, which may be told again where no answer came.
-    async fn bring_to_end(&self, jobs: &Jobs, run: Run) {
+    /// Runs a job and records its completion. Recording is idempotent, so it can be retried.
+    async fn complete(&self, jobs: &Jobs, run: Run) {
         let work = match self.runs_twice {
             true => join(self.work_on(jobs, &run), self.work_on(jobs, &run)).await.0,
             false => self.work_on(jobs, &run).await,
@@ -285,28 +289,28 @@ impl Worker {
              WHERE id = '{id}' AND NOT {number} = ANY (ended) AND (runs = {number} OR now() < '{late}') RETURNING id) \
              UPDATE gauntlet_runs SET ended_at = now() FROM ended WHERE job = ended.id AND gauntlet_runs.id = '{work}'"
         );
-        tell(jobs, &format!("the end of job {id}"), &end).await;
+        record(jobs, &format!("the end of job {id}"), &end).await;
     }
 
-    /// Writes down that the work begins, and does it. Returns the id under which it is written down.
+    /// Records the start of the work, then does it. Returns the record's id.
     async fn work_on(&self, jobs: &Jobs, Run { id, number, late }: &Run) -> String {
         let work = uuid::Uuid::new_v4().to_string();
-        // Nobody waits for a disk that only keeps a record.
+        // This row is only bookkeeping, so do not wait for the disk.
         let begin = format!(
             "SET LOCAL synchronous_commit = off; \
              INSERT INTO gauntlet_runs (job, id) SELECT id, '{work}' FROM gauntlet_jobs \
              WHERE id = '{id}' AND (runs = {number} OR now() < '{late}') ON CONFLICT DO NOTHING"
         );
-        tell(jobs, &format!("the beginning of job {id}"), &begin).await;
+        record(jobs, &format!("the beginning of job {id}"), &begin).await;
         sleep(self.work).await;
         work
     }
 }
 
-/// Tries until the database has it.
-async fn tell(jobs: &Jobs, what: &str, statement: &str) {
-    while let Err(error) = jobs.ask(statement).await {
-        tracing::warn!("{what} could not be told, trying again: {error:#}");
+/// Retries a statement until it succeeds.
+async fn record(jobs: &Jobs, what: &str, statement: &str) {
+    while let Err(error) = jobs.query(statement).await {
+        tracing::warn!("{what} could not be recorded, retrying: {error:#}");
         sleep(PAUSE).await;
     }
 }
@@ -337,7 +341,7 @@ mod tests {
             (worker(false, true), true, "true", "now() + interval '1.5 seconds'"),
             (worker(false, true), false, "taken_until < now()", "now() + interval '1.5 seconds'"),
         ] {
-            let statement = worker.taking(starts);
+            let statement = worker.claim_sql(starts);
             assert!(statement.contains(&format!("'SUCCEEDED' AND {free} ORDER BY")), "{statement}");
             assert!(statement.contains(&format!("taken_until = {until} FROM")), "{statement}");
         }

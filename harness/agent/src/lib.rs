@@ -1,18 +1,21 @@
-//! What Gauntlet runs inside the cluster: one multi-call program, reached as `gauntlet agent …`.
+//! The code that Gauntlet runs inside the cluster: one multi-call program, invoked as `gauntlet agent …`.
 //!
 //! - [`workload`]: clients that use the system and record a history.
-//! - [`cluster_view`]: what the nodes of a Redis Cluster say of it.
+//! - [`cluster_view`]: each Redis Cluster node's view of the cluster.
 //! - [`nats_cli`]: a subset of the `nats` command.
-//! - [`probe`]: whether targets can be reached; [`ask`], [`burst`]: what requests come to; [`idle`]: staying, so that both can be done there.
+//! - [`probe`]: network probes; [`ask`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
+//!   in.
 //! - [`confinement`]: how the processes of another container are confined.
-//! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: work that it can do beside.
-//! - [`node`]: powers over the pods of a node, while somebody renews the lease.
-//! - [`dataset`]: known data for a backup to save, and what of it is there.
+//! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
+//!   optional job queue and database migrations.
+//! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
+//! - [`dataset`]: writes test datasets for backup scenarios, and reads them back.
 //! - [`unsynced`]: how much disks lose in a power cut.
-//! - [`websocket`], [`event_stream`], [`redis_link`], [`nats_link`], [`etcd_link`], [`tls`], [`http_client`], [`http_server`], [`lifecycle`], [`settings`], `output`: the edges
-//!   that these share, also with the stand-ins of single systems (`scenarios/standins`).
+//! - [`websocket`], [`event_stream`], [`redis_link`], [`nats_link`], [`etcd_link`], [`tls`], [`http_client`],
+//!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
+//!   system-specific stand-ins (`scenarios/standins`).
 //!
-//! It names no system.
+//! This crate contains nothing specific to one system.
 
 pub mod ask;
 pub mod burst;
@@ -44,4 +47,4 @@ pub mod unsynced;
 pub mod websocket;
 pub mod workload;
 
-pub use cli::{asked, dispatch};
+pub use cli::{agent_arguments, dispatch};

@@ -1,4 +1,4 @@
-//! Beginning and end of a process: logging, cryptography, the TERM signal, and reaching what it depends on.
+//! Process startup and shutdown: logging, the TLS provider, SIGTERM handling, and waiting for dependencies.
 
 use std::fmt::Display;
 use std::future::Future;
@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing_subscriber::EnvFilter;
 
-/// Logs go to standard error, so that standard output is free for records. `RUST_LOG` chooses how much, else `level`.
+/// Logs to stderr, so that stdout is free for records. `RUST_LOG` overrides `level`.
 fn init_logging(level: &str) {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
     // Already initialised where the harness runs an agent within its own process.
@@ -22,12 +22,12 @@ fn init_logging(level: &str) {
 
 /// Chooses ring for every TLS connection of the process.
 fn init_crypto() {
-    // An error says that a provider was chosen before, which is as good.
+    // An error means that a provider is already installed, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
 }
 
-/// Runs a program to its end, as pods do: with logs of `level`, and on one thread, since pods are many and small. An error goes
-/// to standard error after the program's `name` and makes the exit code 1.
+/// Runs a pod's program to completion, logging at `level`. Uses one thread, since pods are many and small. An error is
+/// printed to stderr after the program's `name`, and the exit code is 1.
 pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result<ExitCode>>) -> ExitCode {
     init_logging(level);
     init_crypto();
@@ -39,15 +39,15 @@ pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result
     })
 }
 
-/// Takes 4 MiB of memory until the process ends. Stand-ins need less by themselves than any real server, and would run within limits for
-/// which the kernel kills that.
+/// Holds 4 MiB of memory until the process exits. Stand-ins need less than any real server, and would otherwise survive
+/// memory limits that get the real one OOM-killed.
 pub fn occupy_memory() {
     std::hint::black_box(vec![1_u8; 4 << 20].leak());
 }
 
-/// Prints what is wrong with a command line, or the help that it asked for. The exit code: 2, or 0 for help.
+/// Prints a usage error or the requested help. Returns exit code 2, or 0 for help.
 pub fn usage_error(error: &clap::Error) -> ExitCode {
-    // Printing fails only where nobody reads.
+    // Printing fails only if the output is closed.
     let _ = error.print();
     ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2))
 }
@@ -55,7 +55,7 @@ pub fn usage_error(error: &clap::Error) -> ExitCode {
 /// A token that is cancelled by TERM or INT.
 ///
 /// # Errors
-/// Where the handlers cannot be installed.
+/// The signal handlers cannot be installed.
 pub fn shutdown_on_signal() -> Result<CancellationToken> {
     let mut term = signal(SignalKind::terminate()).context("no handler could be installed for TERM")?;
     let mut int = signal(SignalKind::interrupt()).context("no handler could be installed for INT")?;
@@ -71,8 +71,8 @@ pub fn shutdown_on_signal() -> Result<CancellationToken> {
     Ok(token)
 }
 
-/// A token that is cancelled `drain` after `shutdown`: the time in which a service goes on serving those who still route to
-/// it.
+/// A token that is cancelled `drain` after `shutdown`. During that time a service keeps serving clients that are still
+/// routed to it.
 pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     let stop = CancellationToken::new();
     let (shutdown, stopping) = (shutdown.clone(), stop.clone());
@@ -84,12 +84,13 @@ pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationTok
     stop
 }
 
-/// A token that is cancelled a second before that of [`drained`]: time enough to tell clients to close their connections.
+/// A token that is cancelled one second before that of [`drained`], which leaves time to send clients `Connection:
+/// close`.
 pub fn leaving(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     drained(shutdown, drain.saturating_sub(Duration::from_secs(1)))
 }
 
-/// When somebody has last connected.
+/// The time of the most recent client connection.
 #[derive(Clone)]
 pub struct LastClient(Arc<watch::Sender<Instant>>);
 
@@ -100,27 +101,27 @@ impl Default for LastClient {
 }
 
 impl LastClient {
-    /// Somebody connects.
+    /// Records a new connection.
     pub fn arrived(&self) {
         self.0.send_replace(Instant::now());
     }
 }
 
-/// How long nobody has connected once no client is sent here any more.
-const NOBODY_FOR: Duration = Duration::from_secs(1);
+/// Time without a new connection after which the service counts as drained.
+const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
-/// How much longer than it should a busy cluster may go on sending clients.
-const AT_MOST_LATE: Duration = Duration::from_secs(6);
+/// Maximum extension of the drain time while a busy cluster keeps routing clients here.
+const MAX_EXTRA_DRAIN: Duration = Duration::from_secs(6);
 
-/// As [`drained`], and as long as clients still come; not where there is no time at all.
+/// Like [`drained`], but extended while clients keep connecting, unless `drain` is zero.
 pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last: LastClient) -> CancellationToken {
     let (least, stop) = (drained(shutdown, drain), CancellationToken::new());
     let stopping = stop.clone();
     tokio::spawn(async move {
         least.cancelled().await;
-        let until = Instant::now() + if drain.is_zero() { Duration::ZERO } else { AT_MOST_LATE };
+        let until = Instant::now() + if drain.is_zero() { Duration::ZERO } else { MAX_EXTRA_DRAIN };
         loop {
-            let quiet_at = *last.0.borrow() + NOBODY_FOR;
+            let quiet_at = *last.0.borrow() + QUIET_PERIOD;
             if quiet_at.min(until) <= Instant::now() {
                 return stopping.cancel();
             }
@@ -130,14 +131,14 @@ pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last: L
     stop
 }
 
-/// Between attempts to reach something: doubled each time, up to the latter.
+/// Exponential backoff between connection attempts: the initial and the maximum delay.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
-/// Tries until it works, the deadline passes or the process is told to end.
+/// Retries `attempt` until it succeeds, the deadline passes or shutdown begins.
 ///
 /// # Errors
-/// `what`, how long it was tried, and the last error.
+/// The deadline passed or shutdown began. The message names `what` and the last error.
 pub async fn reach<T, E, F>(
     what: &str,
     deadline: Duration,
@@ -154,7 +155,7 @@ where
     loop {
         let tried = tokio::select! {
             tried = tokio::time::timeout_at(until, attempt()) => tried,
-            () = shutdown.cancelled() => bail!("told to end while reaching {what}; last seen: {last}"),
+            () = shutdown.cancelled() => bail!("terminated while connecting to {what}; last seen: {last}"),
         };
         match tried {
             Ok(Ok(reached)) => return Ok(reached),
@@ -166,7 +167,7 @@ where
         }
         tracing::debug!(%last, "{what} is not reachable yet");
         tokio::time::sleep_until((Instant::now() + pause).min(until)).await;
-        // Many wait for the same servers: those that come up late must not be kept busy with greetings.
+        // Back off: many clients wait for the same servers, and must not flood a slow starter with handshakes.
         pause = (pause * 2).min(LONGEST_PAUSE);
     }
 }
@@ -176,7 +177,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_service_goes_on_while_clients_still_come() {
+    async fn drain_is_extended_while_clients_connect() {
         let second = Duration::from_secs(1);
         for (drain, clients_for, ends_after) in [(2, 0, 2), (2, 4, 5), (2, 20, 8), (0, 20, 0)] {
             let (shutdown, last, began) = (CancellationToken::new(), LastClient::default(), Instant::now());
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn reaching_in_vain_ends_at_the_deadline_with_the_last_error() {
+    async fn reach_fails_at_the_deadline_with_the_last_error() {
         let shutdown = CancellationToken::new();
         let error = reach("redis", Duration::from_secs(3), &shutdown, || async { Err::<(), _>("refused") })
             .await
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn reaching_succeeds_once_the_other_side_is_there() {
+    async fn reach_succeeds_once_the_server_is_up() {
         let mut left = 3;
         let shutdown = CancellationToken::new();
         let reached = reach("redis", Duration::from_secs(3), &shutdown, || {

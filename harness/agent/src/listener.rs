@@ -1,9 +1,10 @@
-//! `agent listener`: the stand-in for any service of which only the ports are known. It answers every HTTP request, with
-//! a stream of events where one is asked for, sends back what comes over a WebSocket, and its gRPC health service reports `SERVING` of
-//! every service. All of that over TLS, too, where a client begins with it. On TERM it goes on serving for `DRAIN_MS`, and for as long as
-//! clients still come: whether the real program does, too, nobody can tell, and its manifests are not to blame for what a stand-in does.
+//! `agent listener`: the stand-in for any service of which only the ports are known. It answers every HTTP request,
+//! serves server-sent events on request, echoes WebSocket messages, and reports `SERVING` for every gRPC health check.
+//! Clients may use TLS or plaintext. After SIGTERM it keeps serving for `DRAIN_MS`, and longer while clients keep
+//! connecting: the real program's shutdown behavior is unknown, and the manifests must not be blamed for the
+//! stand-in's.
 //!
-//! Where the contract says so, it takes part in the work that clients hand in ([`jobs`]), or migrates the database before it ends
+//! If the contract says so, it also accepts or executes jobs ([`jobs`]), or migrates the database and exits
 //! ([`migrations`]).
 
 use std::net::SocketAddr;
@@ -17,7 +18,7 @@ use futures::future::try_join_all;
 use futures::stream::{self, BoxStream, StreamExt};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
-use tonic::{Request as Asked, Response, Status};
+use tonic::{Request as GrpcRequest, Response, Status};
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
@@ -27,29 +28,29 @@ use crate::lifecycle::LastClient;
 use crate::tls_or_plain::TlsOrPlain;
 use crate::{event_stream, http_server, lifecycle, migrations, settings, websocket};
 
-/// For Prometheus it is a comment, and no metrics.
+/// Prometheus parses this as a comment with no metrics.
 const ANSWER: &str = "# a stand-in that only answers\n";
 
-/// Clusters take up to a second or so until nobody sends to a pod any more that was told to end.
+/// Clusters take up to about a second to stop routing to a terminating pod.
 const DRAIN_MS: u64 = 2000;
 
 #[derive(Args)]
 pub struct ListenerArgs {
-    /// The ports to answer on; without any it only stays.
+    /// Ports to listen on. With none, it only keeps running.
     ports: Vec<u16>,
-    /// Exit at once with code 0, as a job or an init container does that has done its work.
+    /// Exit immediately with code 0, like a completed Job or init container.
     #[arg(long)]
     ends: bool,
     /// Answer with the text of this file.
     #[arg(long, value_name = "FILE", conflicts_with = "accepts_jobs")]
     answers_with: Option<PathBuf>,
-    /// Accept jobs for the PostgreSQL whose URL is in this variable, or of this URL with `{NAME}` for values of variables.
+    /// Accept jobs into PostgreSQL: the variable that holds its URL, or a URL with `{NAME}` placeholders for variables.
     #[arg(long, value_name = "VARIABLE")]
     accepts_jobs: Option<String>,
-    /// Do the jobs of a PostgreSQL that is named in the same way.
+    /// Execute jobs from PostgreSQL, specified as for --accepts-jobs.
     #[arg(long, value_name = "VARIABLE")]
     does_jobs: Option<String>,
-    /// Migrate a PostgreSQL that is named in the same way, and exit.
+    /// Migrate a PostgreSQL database, specified as for --accepts-jobs, and exit.
     #[arg(long, value_name = "VARIABLE", requires = "ends")]
     migrates: Option<String>,
 }
@@ -63,7 +64,7 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         return migrations::run(variable).await;
     }
     if args.ends {
-        println!("a stand-in for a program that ends: nothing to do");
+        println!("a stand-in for a program that runs to completion: nothing to do");
         return Ok(());
     }
     lifecycle::occupy_memory();
@@ -96,14 +97,14 @@ async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastC
     http_server::serve(TlsOrPlain::new(listener, last.clone())?, router, stop.clone()).await
 }
 
-/// What it answers with.
+/// The stand-in's routes.
 pub fn router() -> Router {
     let answer =
         |request: Request| async { event_stream::stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER) };
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }
 
-/// Says of every service that it serves: which ones the real program has, nobody knows.
+/// Reports every service as `SERVING`, since the real program's services are unknown.
 struct Serving;
 
 fn serving() -> HealthCheckResponse {
@@ -114,11 +115,11 @@ fn serving() -> HealthCheckResponse {
 impl Health for Serving {
     type WatchStream = BoxStream<'static, Result<HealthCheckResponse, Status>>;
 
-    async fn check(&self, _: Asked<HealthCheckRequest>) -> Result<Response<HealthCheckResponse>, Status> {
+    async fn check(&self, _: GrpcRequest<HealthCheckRequest>) -> Result<Response<HealthCheckResponse>, Status> {
         Ok(Response::new(serving()))
     }
 
-    async fn watch(&self, _: Asked<HealthCheckRequest>) -> Result<Response<Self::WatchStream>, Status> {
+    async fn watch(&self, _: GrpcRequest<HealthCheckRequest>) -> Result<Response<Self::WatchStream>, Status> {
         Ok(Response::new(stream::iter([Ok(serving())]).chain(stream::pending()).boxed()))
     }
 }

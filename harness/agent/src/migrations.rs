@@ -1,13 +1,13 @@
-//! Migrations, for stand-ins of programs that change the schema of the system's own PostgreSQL for a release. Each release has numbered
-//! steps. One is made as a whole or not at all, and a run leaves out those that were made before it, so that another run completes what an
-//! interrupted one has begun. Only one runs at a time.
+//! Database migrations for stand-ins of programs that change the schema of the system's own PostgreSQL for a release.
+//! Each release has numbered steps. Each step is atomic, and a run skips steps that are already applied, so a later run
+//! completes an interrupted one. Only one migration runs at a time.
 //!
 //! | environment | meaning (default) |
 //! |---|---|
-//! | `MIGRATION_RELEASE` | the release whose steps are made (`first`) |
-//! | `MIGRATION_PAUSE_MS` | how long the middle of the middle step takes (0) |
-//! | `MIGRATION_WITHOUT_TRANSACTION` | set: half of a step stays where a run is interrupted |
-//! | `MIGRATION_FROM_ZERO` | set: a run after an interrupted one deletes everything and begins anew |
+//! | `MIGRATION_RELEASE` | the release whose steps are applied (`first`) |
+//! | `MIGRATION_PAUSE_MS` | how long to pause halfway through the middle step (0) |
+//! | `MIGRATION_WITHOUT_TRANSACTION` | set: an interrupted run leaves a step half applied |
+//! | `MIGRATION_FROM_ZERO` | set: a run after an interrupted one deletes everything and starts over |
 
 use std::time::Duration;
 
@@ -19,31 +19,31 @@ use tokio_postgres::{Client, Config, SimpleQueryMessage};
 use crate::postgres_link::{self, with_cause};
 use crate::settings::{env, millis};
 
-/// Several, so that some are made before an interruption and some after it.
+/// More than one, so that some steps are applied before an interruption and some after it.
 const STEPS: u32 = 5;
 
 /// The step in which a run can be interrupted.
 const MIDDLE: u32 = 3;
 
-/// What a step writes.
+/// Number of rows that a step writes.
 const ROWS: u32 = 10;
 
-/// The database may start together with who migrates it.
+/// The database may start at the same time as the migration.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
-const ASK_EVERY: Duration = Duration::from_millis(500);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Who holds the lock makes steps, until its connection ends. The server looks whether the other end is still there.
+/// Takes the migration lock, held until the connection closes. TCP keepalives let the server detect a dead client.
 const BEGIN: &str = "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
     SELECT pg_advisory_lock(7268)";
 
-const MAKE: &str = "CREATE TABLE IF NOT EXISTS gauntlet_migrations (\
+const CREATE_TABLE: &str = "CREATE TABLE IF NOT EXISTS gauntlet_migrations (\
     release text NOT NULL, \
     step int NOT NULL, \
     ended_at timestamptz, \
     PRIMARY KEY (release, step))";
 
-/// How the steps of a release are made.
+/// The migration settings of a release.
 struct Migrations {
     release: String,
     pause: Duration,
@@ -51,7 +51,7 @@ struct Migrations {
     from_zero: bool,
 }
 
-/// Makes the steps that are left, in a database that is named as for [`Jobs::of`](crate::jobs::Jobs::of).
+/// Applies the remaining steps. `place` names the database as for [`Jobs::of`](crate::jobs::Jobs::of).
 ///
 /// # Errors
 /// A malformed setting, a database that does not answer, or a step that fails or is not complete.
@@ -63,7 +63,7 @@ pub async fn run(place: &str) -> Result<()> {
     migrations.run(&client).await
 }
 
-/// Asks until the database answers.
+/// Retries until the database accepts the connection.
 async fn connect(server: &Config) -> Result<Client> {
     let until = Instant::now() + ANSWERS_WITHIN;
     loop {
@@ -74,14 +74,14 @@ async fn connect(server: &Config) -> Result<Client> {
             }
             Err(error) => tracing::info!("waiting for the database: {:#}", with_cause(error)),
         }
-        sleep(ASK_EVERY).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 
 impl Migrations {
     fn from_env() -> Result<Self> {
         let release = env(RELEASE).unwrap_or_else(|| "first".to_owned());
-        // It becomes part of statements.
+        // The release name is interpolated into SQL.
         let is_word = release.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
         ensure!(is_word, "{RELEASE} is {release:?}, which is not only letters, digits and dashes");
         Ok(Self {
@@ -94,14 +94,14 @@ impl Migrations {
 
     async fn run(&self, client: &Client) -> Result<()> {
         execute(client, BEGIN).await?;
-        execute(client, MAKE).await?;
+        execute(client, CREATE_TABLE).await?;
         let release = &self.release;
         if self.from_zero
             && number(client, "SELECT count(*) FROM gauntlet_migrations WHERE ended_at IS NULL").await? > 0
         {
-            println!("a migration was interrupted: beginning anew");
+            println!("a migration was interrupted: starting over");
             execute(client, "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await?;
-            execute(client, MAKE).await?;
+            execute(client, CREATE_TABLE).await?;
         }
         for step in 1..=STEPS {
             let made = format!(
@@ -109,8 +109,10 @@ impl Migrations {
                  WHERE release = '{release}' AND step = {step} AND ended_at IS NOT NULL"
             );
             if number(client, &made).await? == 0 {
-                self.make(client, step).await.with_context(|| format!("step {step} of release {release} failed"))?;
-                println!("step {step} of release {release} is made");
+                self.apply_step(client, step)
+                    .await
+                    .with_context(|| format!("step {step} of release {release} failed"))?;
+                println!("step {step} of release {release} is applied");
             }
             let rows = number(client, &format!("SELECT count(*) FROM {}", self.table(step))).await?;
             ensure!(rows == ROWS, "step {step} of release {release} is not complete: it has {rows} of {ROWS} rows");
@@ -118,8 +120,8 @@ impl Migrations {
         Ok(())
     }
 
-    /// Makes one step: a table, then its rows.
-    async fn make(&self, client: &Client, step: u32) -> Result<()> {
+    /// Applies one step: creates a table, then inserts its rows.
+    async fn apply_step(&self, client: &Client, step: u32) -> Result<()> {
         let (release, table) = (&self.release, self.table(step));
         let begun = format!(
             "INSERT INTO gauntlet_migrations (release, step) VALUES ('{release}', {step}) ON CONFLICT DO NOTHING"
@@ -152,12 +154,12 @@ async fn execute(client: &Client, statements: &str) -> Result<()> {
     client.batch_execute(statements).await.map_err(with_cause)
 }
 
-/// The first value of the answer.
+/// Runs a query and returns its first value.
 async fn number(client: &Client, question: &str) -> Result<u32> {
     let answer = client.simple_query(question).await.map_err(with_cause)?;
     let value = answer.iter().find_map(|message| match message {
         SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
         _ => None,
     });
-    value.with_context(|| format!("no number answers {question}"))
+    value.with_context(|| format!("the query returned no number: {question}"))
 }

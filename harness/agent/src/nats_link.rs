@@ -1,4 +1,4 @@
-//! How to reach NATS: a list of servers, with or without TLS.
+//! Connects to NATS: a list of servers, with or without TLS.
 
 use std::future::{Ready, ready};
 use std::sync::{Mutex, PoisonError};
@@ -11,17 +11,17 @@ use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, Serve
 
 use crate::tls::TlsFiles;
 
-/// An acknowledgement without a sequence is none: an earlier message of the same id is on its way, and may never be stored.
-/// nats-server 2.10 answers so to whoever asks again while there is no quorum (nats-server, pull request 5827).
+/// Rejects an acknowledgement with sequence 0: an earlier message with the same id is in flight and may never be
+/// stored. nats-server 2.10 answers a retry this way while there is no quorum (nats-server, pull request 5827).
 ///
 /// # Errors
-/// It is such a one.
+/// The acknowledgement has no sequence.
 pub fn stored(ack: PublishAck) -> Result<PublishAck> {
     ensure!(ack.sequence > 0, "an earlier message of the same id is known, but not stored");
     Ok(ack)
 }
 
-/// Where NATS is and how to be let in.
+/// NATS server addresses and connection settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NatsSettings {
     /// `nats://host:port` or `tls://host:port`, in any number.
@@ -35,7 +35,7 @@ impl NatsSettings {
     /// From `NATS_URL`, `NATS_TLS_*` and `NATS_JS_REPLICAS`, as `get` gives them.
     ///
     /// # Errors
-    /// As [`TlsFiles::from_env`], or a number of replicas that is none.
+    /// As [`TlsFiles::from_env`], or `NATS_JS_REPLICAS` is not a number.
     pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<Self> {
         let replicas = match get("NATS_JS_REPLICAS") {
             Some(text) => text.trim().parse().with_context(|| format!("NATS_JS_REPLICAS is {text:?}, not a number"))?,
@@ -49,12 +49,12 @@ impl NatsSettings {
         })
     }
 
-    /// Connects to the first server that answers, in the order in which they are given: nobody but who gave them chooses.
-    /// The connection heals itself and keeps to the servers given here: those that servers tell of are addresses, which no
-    /// certificate names.
+    /// Connects to the first server that responds, in the given order, so that the caller controls the choice. The
+    /// client reconnects automatically, and only to these servers: discovered servers are advertised by IP address,
+    /// which no certificate covers.
     ///
     /// # Errors
-    /// Bad settings, or nobody there who answers.
+    /// The settings are invalid, or no server responds.
     pub async fn connect(&self, name: &str) -> Result<Client> {
         self.connect_with(name, ConnectOptions::new()).await
     }
@@ -62,12 +62,12 @@ impl NatsSettings {
     /// As [`Self::connect`], with the credentials that `login` has.
     ///
     /// # Errors
-    /// As there, or the server refuses them.
+    /// As [`Self::connect`], or the server rejects the credentials.
     pub async fn connect_with(&self, name: &str, login: ConnectOptions) -> Result<Client> {
         let servers = self
             .servers
             .iter()
-            .map(|server| server.parse::<ServerAddr>().with_context(|| format!("{server:?} is no NATS address")))
+            .map(|server| server.parse::<ServerAddr>().with_context(|| format!("{server:?} is not a NATS address")))
             .collect::<Result<Vec<_>>>()?;
         let mut options = login
             .name(name)
@@ -88,16 +88,17 @@ impl NatsSettings {
         Ok(client)
     }
 
-    /// The name that the server at one of the addresses goes by among its peers.
+    /// The `server_name` of the server at this address.
     ///
     /// # Errors
-    /// Bad settings, or nobody there who answers.
+    /// The settings are invalid, or the server does not respond.
     pub async fn name_of(&self, server: &str) -> Result<String> {
         let one = Self { servers: vec![server.to_owned()], ..self.clone() };
         Ok(one.connect("gauntlet-peers").await?.server_info().server_name)
     }
 
-    /// A stream as the systems under test want it: on disk, replicated, nothing discarded that was acknowledged.
+    /// The stream configuration that the systems under test use: on disk, replicated, and never discarding acknowledged
+    /// messages.
     pub fn stream(&self, name: &str, subject: &str) -> Config {
         Config {
             name: name.into(),
@@ -112,8 +113,8 @@ impl NatsSettings {
     }
 }
 
-/// Whom a connection that is lost is made to: the server after the one that was tried last. It is not the one that was just
-/// lost, which may let us wait for nothing.
+/// Chooses the server to reconnect to: the one after the last one tried. This skips the server that was just lost,
+/// which could take a full timeout.
 fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServer>> + Send + Sync + 'static {
     let tried: Mutex<Option<usize>> = Mutex::default();
     move |servers, _| {
@@ -125,7 +126,7 @@ fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServ
     }
 }
 
-/// The place of the server that comes next; `None` as long as there was no connection: then each is tried.
+/// The index of the next server. `None` before the first connection, when all servers are tried.
 fn next(connected: &[bool], tried: Option<usize>) -> Option<usize> {
     let last = tried.or_else(|| connected.iter().position(|connected| *connected))?;
     Some((last + 1) % connected.len())
@@ -133,7 +134,7 @@ fn next(connected: &[bool], tried: Option<usize>) -> Option<usize> {
 
 fn log(event: &Event) {
     match event {
-        Event::Connected => tracing::debug!("the connection to nats stands"),
+        Event::Connected => tracing::debug!("the connection to nats is up"),
         event => tracing::warn!("nats: {event}"),
     }
 }
@@ -143,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_acknowledgement_without_a_sequence_is_none() {
+    fn acknowledgement_without_a_sequence_is_rejected() {
         let ack = |text: &str| serde_json::from_str::<PublishAck>(text).unwrap();
         for (text, is_stored) in [
             (r#"{"stream":"S","seq":7}"#, true),
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_loss_the_servers_come_in_turn() {
+    fn reconnects_rotate_through_the_servers() {
         for (connected, tried, expected) in [
             (&[false, false, false][..], None, None),
             (&[true, false, false], None, Some(1)),
@@ -181,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_are_no_number_are_named() {
+    fn invalid_replica_count_is_quoted_in_the_error() {
         let error = NatsSettings::from_env(|name| (name == "NATS_JS_REPLICAS").then(|| "three".into())).unwrap_err();
         assert!(error.to_string().contains("\"three\""));
     }

@@ -1,4 +1,4 @@
-//! Printing answers to standard output, where a reader that has gone is an error like any other and no panic.
+//! Prints to stdout. A closed pipe is an ordinary error, not a panic.
 
 use std::io::Write;
 
@@ -8,16 +8,16 @@ use serde::Serialize;
 /// Prints a line.
 ///
 /// # Errors
-/// Nobody reads.
+/// Stdout is closed.
 pub fn line(text: impl std::fmt::Display) -> Result<()> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{text}").and_then(|()| out.flush()).context("the answer could not be printed")
 }
 
-/// Prints a JSON document for people.
+/// Pretty-prints a JSON document.
 ///
 /// # Errors
-/// Nobody reads.
+/// Stdout is closed.
 pub fn json(answer: &impl Serialize) -> Result<()> {
     line(serde_json::to_string_pretty(answer).context("the answer cannot be written as JSON")?)
 }

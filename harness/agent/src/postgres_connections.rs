@@ -1,4 +1,4 @@
-//! `agent postgres-connections`: how many connections a PostgreSQL has for its clients, found by opening them.
+//! `agent postgres-connections`: measures how many client connections PostgreSQL accepts, by opening them.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 /// NetworkPolicies admit a new pod a moment after its start.
 const REACHED_WITHIN: Duration = Duration::from_secs(20);
 
-/// Connections of other clients: only they belong to a user and to a database.
+/// Counts other clients' connections. Only client backends have both a user and a database.
 const OTHERS: &str = "SELECT count(*) FROM pg_stat_activity
     WHERE usesysid IS NOT NULL AND datid IS NOT NULL AND application_name IS DISTINCT FROM 'gauntlet'";
 
 /// Opens connections until `needed` are open, those of others included, or the server refuses one. All are closed again.
 ///
 /// # Errors
-/// The environment does not say where the server is, or not even one connection could be opened and used.
+/// The environment does not name the server, or not even one connection could be opened and used.
 pub async fn open(needed: u32) -> Result<Finding> {
     let settings = postgres_link::settings(CONNECTS_WITHIN)?;
     let connect = async || postgres_link::connect(&settings).await.map_err(with_cause);
@@ -36,7 +36,7 @@ pub async fn open(needed: u32) -> Result<Finding> {
         }
         match postgres_link::connect(&settings).await {
             Ok(client) => own.push(client),
-            // Anything else, such as silence, tells nothing of how many it has.
+            // Other errors, such as timeouts, do not indicate the connection limit.
             Err(error) if error.as_db_error().is_none() => return Err(with_cause(error)),
             Err(error) => {
                 let refusal = Some(with_cause(error).to_string());
@@ -52,5 +52,5 @@ async fn others(client: &Client) -> Result<u32> {
         SimpleQueryMessage::Row(row) => row.get(0),
         _ => None,
     });
-    count.and_then(|count| count.parse().ok()).context("the server does not count its connections")
+    count.and_then(|count| count.parse().ok()).context("the server returned no connection count")
 }

@@ -1,4 +1,4 @@
-//! How to reach PostgreSQL: from the environment, as its own programs do.
+//! Connects to PostgreSQL, configured by the standard `PG*` environment variables.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use crate::settings::{env, required};
 /// Takes the server from `PGHOST`, `PGPORT`, `PGUSER`, `PGPASSWORD` and `PGDATABASE`.
 ///
 /// # Errors
-/// No host, or a port that is none.
+/// `PGHOST` is not set, or `PGPORT` is invalid.
 pub fn settings(connect_timeout: Duration) -> Result<Config> {
     let mut config = Config::new();
     config.host(required("PGHOST")?).connect_timeout(connect_timeout).application_name("gauntlet");
     let port = env("PGPORT").unwrap_or_else(|| "5432".into());
-    config.port(port.parse().with_context(|| format!("PGPORT is {port:?}, which is no port"))?);
+    config.port(port.parse().with_context(|| format!("PGPORT is {port:?}, which is not a port"))?);
     let user = env("PGUSER").unwrap_or_else(|| "postgres".into());
     config.dbname(env("PGDATABASE").unwrap_or_else(|| user.clone())).user(user);
     if let Some(password) = env("PGPASSWORD") {
@@ -28,13 +28,13 @@ pub fn settings(connect_timeout: Duration) -> Result<Config> {
 /// the value of a variable.
 ///
 /// # Errors
-/// A variable is not set, or what comes of it is no URL of a PostgreSQL.
+/// A variable is not set, or the result is not a PostgreSQL URL.
 pub fn of_system(place: &str) -> Result<Config> {
     let url = if place.contains("://") { filled(place, required)? } else { required(place)? };
-    url.parse().with_context(|| format!("{place} is no URL of a PostgreSQL"))
+    url.parse().with_context(|| format!("{place} is not a PostgreSQL URL"))
 }
 
-/// A URL with values in place of their names, in percent-encoding.
+/// Replaces the `{NAME}` placeholders in a URL with percent-encoded values.
 fn filled(url: &str, value_of: impl Fn(&str) -> Result<String>) -> Result<String> {
     let encoded = |byte: u8| match byte {
         b'.' | b'-' | b'_' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
@@ -54,7 +54,7 @@ fn filled(url: &str, value_of: impl Fn(&str) -> Result<String>) -> Result<String
 /// The server cannot be reached, or refuses.
 pub async fn connect(config: &Config) -> Result<Client, tokio_postgres::Error> {
     let (client, connection) = config.connect(NoTls).await?;
-    // It ends with its client, who hears of its errors.
+    // The task ends when the client is dropped. Its errors surface through the client.
     tokio::spawn(connection);
     Ok(client)
 }

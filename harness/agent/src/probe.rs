@@ -1,14 +1,14 @@
-//! `agent probe`: whether targets can be reached, told apart finely enough to believe a denial.
+//! `agent probe`: checks whether targets are reachable, with outcomes precise enough to trust a denial.
 //!
 //! | outcome | means |
 //! |---|---|
-//! | `open` | somebody there answered |
-//! | `refused` | the host answered that nobody listens: the way there is open |
-//! | `timeout` | nothing came back: dropped on the way, or a host that is gone |
+//! | `open` | the target responded |
+//! | `refused` | the host refused the connection: the network path is open |
+//! | `timeout` | no response: packets were dropped, or the host is gone |
 //! | `unresolved` | the name has no address |
-//! | `probe_failed` | the trouble is ours (no route from here, no socket): nothing is known of the target |
+//! | `probe_failed` | a local error (no route, no socket): nothing is known of the target |
 //!
-//! Every probe is a new connection. UDP has no connections, so a DNS question is asked: `open` needs an answer.
+//! Every probe is a new connection. For UDP a DNS query is sent, and `open` requires a response.
 
 use std::collections::{BTreeSet, HashMap};
 use std::io::ErrorKind;
@@ -43,7 +43,7 @@ pub enum Outcome {
     ProbeFailed,
 }
 
-/// What one probe came to.
+/// The result of one probe.
 #[derive(Debug, Serialize)]
 pub struct Finding {
     pub protocol: &'static str,
@@ -62,7 +62,7 @@ pub async fn probe(args: &ProbeArgs) -> Vec<Finding> {
     join_all(tcp.chain(udp)).await
 }
 
-/// What names of hosts stand for. Each is asked for once, however many of its ports are probed.
+/// Resolved host names. Each is resolved once, however many of its ports are probed.
 type Names = HashMap<String, Result<IpAddr, (Outcome, String)>>;
 
 async fn look_up(targets: impl Iterator<Item = &String>, timeout: Duration) -> Names {
@@ -114,11 +114,12 @@ async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (Outcome, S
             None => unresolved("the name has no address".to_owned()),
         },
         Ok(Err(error)) => unresolved(error.to_string()),
-        Err(_) => unresolved(format!("no answer about the name in {timeout:?}")),
+        Err(_) => unresolved(format!("the DNS lookup timed out after {timeout:?}")),
     }
 }
 
-/// An unreachable network is our own trouble; an unreachable host did not answer its neighbours.
+/// An unreachable network is a local error. An unreachable host did not answer neighbor discovery, and counts as a
+/// timeout.
 fn judge(kind: ErrorKind) -> Outcome {
     match kind {
         ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Outcome::Refused,
@@ -127,7 +128,7 @@ fn judge(kind: ErrorKind) -> Outcome {
     }
 }
 
-/// Asks for the root's name servers; any answer will do.
+/// Queries the root name servers. Any response counts.
 async fn ask_dns(address: SocketAddr) -> std::io::Result<()> {
     let from: SocketAddr = if address.is_ipv4() { ([0, 0, 0, 0], 0).into() } else { ([0_u16; 8], 0).into() };
     let socket = UdpSocket::bind(from).await?;

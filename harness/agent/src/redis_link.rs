@@ -1,4 +1,4 @@
-//! How to reach Redis: one server or a cluster, with or without TLS.
+//! Connects to Redis: one server or a cluster, with or without TLS.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use redis::{
 
 use crate::tls::TlsFiles;
 
-/// How long a peer's kernel may leave data unacknowledged before the connection counts as broken. A node that has lost its power closes
-/// nothing, and a command without an answer does not make the redis crate connect anew.
+/// `TCP_USER_TIMEOUT`: how long data may stay unacknowledged before the connection counts as broken. A node that loses
+/// power closes no connections, and the redis crate does not reconnect after a response timeout.
 const ACKNOWLEDGED_WITHIN: Duration = Duration::from_secs(5);
 
-/// A password that shows in no log.
+/// A password that is redacted in logs.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(pub String);
 
@@ -28,7 +28,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// Where Redis is and how to be let in.
+/// Redis addresses and credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RedisSettings {
     pub url: String,
@@ -71,7 +71,7 @@ impl RedisSettings {
     /// What the redis crate needs to reach one node, named as `host:port`.
     ///
     /// # Errors
-    /// An address that is none.
+    /// The address is invalid.
     pub fn node(&self, address: &str) -> Result<ConnectionInfo> {
         let scheme = if self.uses_tls() { "rediss" } else { "redis" };
         self.with_password(&format!("{scheme}://{address}"))
@@ -80,14 +80,14 @@ impl RedisSettings {
     /// What the redis crate needs to reach the single server that the URL names.
     ///
     /// # Errors
-    /// A URL that is none.
+    /// The URL is invalid.
     pub fn server(&self) -> Result<ConnectionInfo> {
         self.with_password(&self.url)
     }
 
     fn with_password(&self, url: &str) -> Result<ConnectionInfo> {
         // A URL may carry a password, so errors do not quote it.
-        let info = url.into_connection_info().context("the redis address cannot be understood")?;
+        let info = url.into_connection_info().context("the redis address is invalid")?;
         let Some(Secret(password)) = &self.password else { return Ok(info) };
         let redis = info.redis_settings().clone().set_password(password);
         Ok(info.set_redis_settings(redis))
@@ -96,7 +96,7 @@ impl RedisSettings {
     /// A client for one node. Opens no connection yet.
     ///
     /// # Errors
-    /// An address that is none, or unusable TLS files.
+    /// The address is invalid, or the TLS files are unusable.
     pub fn client(&self, info: ConnectionInfo) -> Result<Client> {
         let wants_tls = matches!(info.addr(), ConnectionAddr::TcpTls { .. });
         let client = match (&self.tls, wants_tls) {
@@ -109,7 +109,7 @@ impl RedisSettings {
     /// Connects to the cluster, or to the single server.
     ///
     /// # Errors
-    /// Bad settings, or nobody there who answers.
+    /// The settings are invalid, or no server responds.
     pub async fn connect(&self, timeouts: Timeouts) -> Result<Link> {
         let tcp = TcpSettings::default().set_user_timeout(ACKNOWLEDGED_WITHIN);
         if !self.is_cluster() {
@@ -137,7 +137,7 @@ impl RedisSettings {
     }
 }
 
-/// A connection that heals itself, to one server or to a cluster.
+/// An auto-reconnecting connection to one server or to a cluster.
 #[derive(Clone)]
 pub enum Link {
     Single(ConnectionManager),
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_set_is_the_single_server_of_the_base_overlay() {
+    fn default_is_the_single_server_of_the_base_overlay() {
         let settings = settings(&[]);
         assert_eq!(settings.url, "redis://redis:6379");
         assert!(!settings.is_cluster() && !settings.uses_tls());

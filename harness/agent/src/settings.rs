@@ -16,7 +16,7 @@ pub fn env(name: &str) -> Option<String> {
 pub fn required(name: &str) -> Result<String> {
     match env(name) {
         Some(value) => Ok(value),
-        None => bail!("{name} is not set (is the Secret or ConfigMap missing that it comes from?)"),
+        None => bail!("{name} is not set (is the Secret or ConfigMap that provides it missing?)"),
     }
 }
 

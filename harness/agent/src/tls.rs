@@ -1,4 +1,4 @@
-//! Client TLS from PEM files: who is trusted, and who we say we are.
+//! Client TLS from PEM files: the trusted CA and the client certificate.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ pub struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// From `<prefix>_TLS_CA`, `_TLS_CERT`, `_TLS_KEY`, as `get` gives them. No CA, no TLS of our own making.
+    /// Reads `<prefix>_TLS_CA`, `_TLS_CERT` and `_TLS_KEY` through `get`. `None` if none of them is set.
     ///
     /// # Errors
     /// A certificate without key, a key without certificate, either without CA.
@@ -32,7 +32,7 @@ impl TlsFiles {
         }
     }
 
-    /// For the redis crate.
+    /// The certificates in the redis crate's format.
     ///
     /// # Errors
     /// A file that cannot be read.
@@ -44,7 +44,7 @@ impl TlsFiles {
         Ok(redis::TlsCertificates { client_tls, root_cert: Some(read(&self.ca)?) })
     }
 
-    /// For everything that speaks rustls.
+    /// A rustls client configuration.
     ///
     /// # Errors
     /// A file that cannot be read or holds no PEM of its kind.
@@ -56,17 +56,17 @@ impl TlsFiles {
         let builder = ClientConfig::builder().with_root_certificates(roots);
         let Some((cert, key)) = &self.identity else { return Ok(builder.with_no_client_auth()) };
         let private = PrivateKeyDer::from_pem_file(key).map_err(|error| unusable(key, "private key", &error))?;
-        builder
-            .with_client_auth_cert(certificates(cert)?, private)
-            .with_context(|| format!("{} and {} do not make an identity", cert.display(), key.display()))
+        builder.with_client_auth_cert(certificates(cert)?, private).with_context(|| {
+            format!("{} and {} are not a valid certificate and key pair", cert.display(), key.display())
+        })
     }
 }
 
-/// The names that a server's certificate has, as rustls writes them, where a connection failed since it lacks the one by
-/// which the server was called.
+/// If a connection failed because of a host name mismatch: the names in the server's certificate, as rustls formats
+/// them.
 pub fn other_names(error: &anyhow::Error) -> Option<&[String]> {
     let mut causes = error.chain().filter_map(|cause| {
-        // What such an error wraps is not among the causes.
+        // The error that an `io::Error` wraps is not part of the source chain.
         let wrapped = cause.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
         wrapped
             .and_then(|wrapped| wrapped.downcast_ref::<rustls::Error>())
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_a_certificate_are_found_below_what_others_say_of_them() {
+    fn certificate_names_are_found_in_wrapped_errors() {
         let expected = rustls::pki_types::ServerName::try_from("nats-1").unwrap();
         let presented = vec!["DnsName(\"redis\")".to_owned()];
         let cause = CertificateError::NotValidForNameContext { expected, presented: presented.clone() };
@@ -113,7 +113,7 @@ mod tests {
         };
         assert_eq!(other_names(&error(cause)), Some(presented.as_slice()));
         assert_eq!(other_names(&error(CertificateError::Expired)), None);
-        assert_eq!(other_names(&anyhow::anyhow!("nobody is there")), None);
+        assert_eq!(other_names(&anyhow::anyhow!("connection refused")), None);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! A listener whose clients choose whether they speak TLS: the first byte that they send tells.
+//! A listener that accepts both TLS and plaintext, detected from the client's first byte.
 
 use std::io;
 use std::net::SocketAddr;
@@ -21,28 +21,28 @@ use crate::lifecycle::LastClient;
 /// The first byte of a handshake.
 const HANDSHAKE: u8 = 0x16;
 
-/// After an error of the machine, such as too many open files.
+/// Delay after an accept error, such as too many open files.
 const PAUSE: Duration = Duration::from_millis(100);
 
 type Connection = Either<TcpStream, TlsStream<TcpStream>>;
 
-/// Clients whose first byte is there. Others, such as probes that only connect, are waited for beside them.
+/// Yields connections once their first byte arrives. Silent ones, such as TCP probes, do not block the others.
 pub struct TlsOrPlain {
     address: SocketAddr,
     ready: Receiver<(Connection, SocketAddr)>,
 }
 
 impl TlsOrPlain {
-    /// Has a certificate of its own, which nobody has signed.
+    /// Uses a new self-signed certificate.
     ///
     /// # Errors
-    /// The certificate could not be made, or the listener has no address.
+    /// The certificate could not be generated, or the listener has no address.
     pub fn new(listener: TcpListener, last: LastClient) -> Result<Self> {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).context("no certificate")?;
         Self::showing(&made, listener, last)
     }
 
-    /// Shows clients that certificate.
+    /// Uses the given certificate.
     ///
     /// # Errors
     /// The certificate cannot be used, or the listener has no address.
@@ -58,7 +58,7 @@ impl TlsOrPlain {
     }
 }
 
-/// Until nobody wants clients any more.
+/// Accepts connections until the receiver is dropped.
 async fn accept(listener: TcpListener, tls: TlsAcceptor, accepted: Sender<(Connection, SocketAddr)>, last: LastClient) {
     loop {
         let next = tokio::select! {
@@ -73,14 +73,14 @@ async fn accept(listener: TcpListener, tls: TlsAcceptor, accepted: Sender<(Conne
         let (tls, accepted) = (tls.clone(), accepted.clone());
         tokio::spawn(async move {
             if let Ok(Some(connection)) = begin(stream, tls).await {
-                // Nobody is there any more.
+                // Fails only if the receiver was dropped.
                 let _ = accepted.send((connection, from)).await;
             }
         });
     }
 }
 
-/// `None` where the client goes without a word.
+/// Detects the protocol and does the TLS handshake. `None` if the client closes without sending anything.
 async fn begin(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Option<Connection>> {
     let mut first = [0];
     Ok(match stream.peek(&mut first).await? {
@@ -97,7 +97,7 @@ impl Listener for TlsOrPlain {
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         match self.ready.recv().await {
             Some(client) => client,
-            // The other end lasts as long as this one.
+            // The sender lives as long as this receiver.
             None => std::future::pending().await,
         }
     }
@@ -125,7 +125,7 @@ mod tests {
             listener::router(),
             stop.clone(),
         ));
-        // One that says nothing keeps nobody else from being served.
+        // A silent connection must not block other clients.
         let _silent = TcpStream::connect(address).await.unwrap();
         let client = http_client::plain(|builder| builder.tls_danger_accept_invalid_certs(true)).unwrap();
         for scheme in ["http", "https"] {

@@ -1,7 +1,8 @@
-//! `agent unsynced`: tells how much disks lose in a power cut. Again and again it writes the time to two files of a volume, and syncs one of
-//! them. When it starts anew, the synced one has the time of the cut, and the other one that up to which everything was on the disk.
+//! `agent unsynced`: measures how much data a disk loses in a power cut. It repeatedly writes the time to two files on
+//! a volume, and syncs only one. After a restart, the synced file has the time of the cut, and the other has the time
+//! up to which all writes reached the disk.
 //!
-//! Who wants to know reads the note [`LOST`] with `agent dataset read-note`.
+//! Read the result from the file [`LOST`] with `agent dataset read-note`.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -14,13 +15,14 @@ use clap::Args;
 
 use crate::lifecycle;
 
-/// The file with the two times, in microseconds since 1970: up to when everything was there, and when the power was cut.
+/// The file with both times, in microseconds since the Unix epoch: the last unsynced write that survived, and the power
+/// cut.
 pub const LOST: &str = "lost";
 
 const SYNCED: &str = "synced";
 const UNSYNCED: &str = "unsynced";
 
-/// Between two times that are written.
+/// Interval between writes.
 const EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
@@ -29,7 +31,7 @@ pub struct UnsyncedArgs {
     folder: PathBuf,
 }
 
-/// Writes until it is told to end.
+/// Writes until SIGTERM.
 ///
 /// # Errors
 /// The volume cannot be written to.
@@ -52,7 +54,7 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
     }
 }
 
-/// Notes what the last run of this program has left, if there was one.
+/// Saves the times left by the previous run, if any, to [`LOST`].
 fn keep_lost(folder: &Path) -> std::io::Result<()> {
     let [kept, cut] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(folder.join(name)).unwrap_or_default());
     if kept.is_empty() || cut.is_empty() {
@@ -63,7 +65,7 @@ fn keep_lost(folder: &Path) -> std::io::Result<()> {
     file.sync_all()
 }
 
-/// A file with the present time, which is on the disk.
+/// Creates and syncs a file with the current time.
 fn begin(folder: &Path, name: &str) -> std::io::Result<File> {
     let mut file = File::create(folder.join(name))?;
     file.write_all(now().as_bytes())?;
@@ -71,7 +73,7 @@ fn begin(folder: &Path, name: &str) -> std::io::Result<File> {
     Ok(file)
 }
 
-/// Always as long, so that a later time takes the place of an earlier one.
+/// The current time at a fixed width, so that each write fully overwrites the previous one.
 fn now() -> String {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     format!("{:020}", since.as_micros())

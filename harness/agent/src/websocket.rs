@@ -1,4 +1,4 @@
-//! WebSockets of stand-ins: they send back what they receive.
+//! A WebSocket echo server for stand-ins.
 
 use axum::body::Body;
 use axum::extract::Request;

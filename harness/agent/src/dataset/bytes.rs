@@ -1,14 +1,14 @@
-//! Contents that follow from names: the same on every run, without any pattern that compression could use.
+//! Deterministic, incompressible content derived from a name.
 
 use sha2::{Digest, Sha256};
 
-/// `count` bytes that follow from `name`.
+/// `count` bytes derived from `name`.
 pub fn of(name: &str, count: usize) -> Vec<u8> {
     let blocks = (0_u32..).flat_map(|block| Sha256::digest(format!("{name}:{block}").as_bytes()).to_vec());
     blocks.take(count).collect()
 }
 
-/// A digest of parts, each with its length, so that no two lists of parts look the same.
+/// A digest of length-prefixed parts, so that different splits of the same bytes differ.
 #[derive(Default)]
 pub struct Summary(Sha256);
 
@@ -19,7 +19,7 @@ impl Summary {
     }
 
     pub fn finish(self) -> String {
-        // Half of it tells any two values apart.
+        // 128 bits are enough to distinguish values.
         self.0.finalize().iter().take(16).map(|byte| format!("{byte:02x}")).collect()
     }
 }
@@ -36,7 +36,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_bytes_in_other_parts_are_another_value() {
+    fn digest_depends_on_part_boundaries() {
         let of = |parts: &[&str]| {
             let mut summary = Summary::default();
             parts.iter().for_each(|part| summary.add(part.as_bytes()));

@@ -1,4 +1,5 @@
-//! Damaging a file, mostly by cutting it in the middle, and mending it again. The whole file is kept aside until then.
+//! Damages a file, usually by truncating it to half its size, and repairs it. A copy of the original is kept in
+//! between.
 
 use std::fs;
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -11,18 +12,18 @@ use serde_json::json;
 use super::bytes::Summary;
 use crate::output;
 
-/// Damages what is at `path` below `root`; of a folder, the largest file in it. Doing it once more changes nothing.
+/// Damages the file at `path` below `root`, or the largest file if `path` is a folder. Idempotent.
 pub fn cut(root: &Path, path: &Path, damage: Damage) -> Result<()> {
     let file = largest(root, path)?;
     let aside = aside(root, &file);
     if !aside.exists() {
-        // A copy that is not whole must not be taken for one.
+        // Copy, then rename, so that a partial copy is never mistaken for the original.
         let part = aside.with_extension("part");
-        copy(&file, &part).with_context(|| format!("{} cannot be kept aside", file.display()))?;
-        fs::rename(&part, &aside).with_context(|| format!("{} cannot be kept aside", file.display()))?;
+        copy(&file, &part).with_context(|| format!("{} cannot be backed up", file.display()))?;
+        fs::rename(&part, &aside).with_context(|| format!("{} cannot be backed up", file.display()))?;
     }
-    let whole = fs::metadata(&aside).context("what was kept aside cannot be seen")?.len();
-    ensure!(whole > 1, "{} has {whole} bytes: nothing to cut", file.display());
+    let whole = fs::metadata(&aside).context("the size of the saved copy cannot be read")?.len();
+    ensure!(whole > 1, "{} has {whole} bytes: too small to damage", file.display());
     let damaged = match damage {
         Damage::Half => shorten(&file, whole / 2),
         Damage::Empty => shorten(&file, 0),
@@ -38,7 +39,7 @@ fn shorten(file: &Path, bytes: u64) -> io::Result<u64> {
     Ok(bytes)
 }
 
-/// Writes another last byte than the whole file has. Returns how many bytes there are.
+/// Writes the inverse of the original's last byte. Returns the file size.
 fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
     let (mut whole, mut last) = (fs::File::open(whole)?, [0]);
     let at = whole.seek(SeekFrom::End(-1))?;
@@ -49,20 +50,20 @@ fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
     Ok(at + 1)
 }
 
-/// Makes whole again what was cut there; nothing where nothing was.
+/// Restores a damaged file from its saved copy. Does nothing if the file was not damaged.
 pub fn mend(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
     let aside = aside(root, &file);
     let mended = aside.exists();
     if mended {
-        // The file itself stays, with its owner and mode.
-        copy(&aside, &file).with_context(|| format!("{} cannot be mended", file.display()))?;
+        // Overwrite in place, to keep the file's owner and mode.
+        copy(&aside, &file).with_context(|| format!("{} cannot be repaired", file.display()))?;
         fs::remove_file(&aside).with_context(|| format!("{} cannot be removed", aside.display()))?;
     }
     output::line(json!({"file": file, "mended": mended}))
 }
 
-/// Prints the size and the digest of what would be cut.
+/// Prints the size and digest of the file that `cut` would damage.
 pub fn digest(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
     let bytes = fs::read(&file).with_context(|| format!("{} could not be read", file.display()))?;
@@ -78,7 +79,7 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     to.sync_all()
 }
 
-/// The file itself, or the largest in a folder, as it was before anything was cut.
+/// The file at `path`, or the largest file in that folder by its size before any damage.
 fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     let path = root.join(path);
     let unreadable = || format!("{} could not be read", path.display());
@@ -99,7 +100,7 @@ fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     found.pop().map(|(_, file)| file).with_context(|| format!("{} holds no file", path.display()))
 }
 
-/// Where the whole file is meanwhile: at the root of the volume, where no backup has files of such a name.
+/// Path of the saved copy: at the root of the volume, under a name that no backup uses.
 fn aside(root: &Path, file: &Path) -> PathBuf {
     let below = file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('/', "_");
     root.join(format!(".gauntlet-whole-{below}"))
@@ -145,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_cannot_be_cut() {
+    fn missing_file_cannot_be_damaged() {
         let root = tempfile::tempdir().unwrap();
         assert!(cut(root.path(), Path::new("absent"), Damage::Half).is_err());
         assert!(cut(root.path(), Path::new(""), Damage::Half).unwrap_err().to_string().contains("holds no file"));

@@ -1,4 +1,4 @@
-//! Known data in etcd: keys that were written once or several times, and some that were deleted again.
+//! The test dataset for etcd: keys written once or several times, and some that are deleted again.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use crate::{lifecycle, output};
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
-/// How long policies may take to let a new pod reach what it may, and members that were restored to elect a leader.
+/// Time for NetworkPolicies to admit a new pod, and for restored members to elect a leader.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Keys of each kind.
 const KEYS: u32 = 60;
 
-/// A key that is there for a moment.
+/// A temporary key for the write probe.
 const PROBE: &str = "gauntlet-probe";
 
 async fn connect() -> Result<EtcdClient> {
@@ -27,10 +27,10 @@ async fn connect() -> Result<EtcdClient> {
     Ok(client)
 }
 
-/// Puts the data of a cycle in the place of that of the cycle before.
+/// Replaces the previous cycle's data with this cycle's.
 pub async fn fill(cycle: u32) -> Result<()> {
     let client = connect().await?;
-    client.delete(&format!("{OWN}of-cycle-")).await.context("keys of the cycle before cannot be deleted")?;
+    client.delete(&format!("{OWN}of-cycle-")).await.context("keys of the previous cycle cannot be deleted")?;
     for number in 0..KEYS {
         for (key, writes) in [
             (format!("{OWN}once/{number}"), 1),
@@ -39,14 +39,14 @@ pub async fn fill(cycle: u32) -> Result<()> {
         ] {
             for write in 0..writes {
                 let value = bytes::of(&format!("{key}/{cycle}/{write}"), 300);
-                client.put_any(&key, &value).await.context("known data cannot be written")?;
+                client.put_any(&key, &value).await.context("the test dataset cannot be written")?;
             }
         }
     }
     Ok(())
 }
 
-/// Prints known keys with digests of their values, and their revisions.
+/// Prints the dataset's keys with their value digests and revisions.
 pub async fn dump() -> Result<()> {
     let keys = connect().await?.list(OWN).await?.into_iter().map(described);
     output::json(&EtcdDump { keys: keys.collect() })
@@ -59,7 +59,7 @@ fn described(pair: KeyValue) -> (String, EtcdKey) {
     (key, EtcdKey { digest: summary.finish(), created, modified, version })
 }
 
-/// Deletes all keys, known or not.
+/// Deletes all keys, including those outside the dataset.
 pub async fn wipe() -> Result<()> {
     connect().await?.delete_everything().await.context("the keys cannot be deleted")
 }
@@ -69,5 +69,5 @@ pub async fn probe() -> Result<()> {
     let client = connect().await?;
     client.put_any(PROBE, b"probe").await?;
     client.delete(PROBE).await?;
-    output::line("a new key is taken")
+    output::line("a new key can be written")
 }

@@ -1,4 +1,4 @@
-//! What lies in a folder.
+//! Lists the contents of a folder.
 
 use std::path::Path;
 
@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use crate::output;
 
-/// Prints everything below a folder: the path from there, whether it is a folder itself, and the size, which for a
-/// folder is that of all its files.
+/// Prints every entry below a folder: its relative path, whether it is a folder, and its size. A folder's size is the
+/// total of its files.
 pub fn list(folder: &Path) -> Result<()> {
     let mut entries = Vec::new();
     walk(folder, "", &mut entries)?;
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_have_the_size_of_what_is_in_them() {
+    fn folder_size_is_the_total_of_its_files() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir(folder.path().join("a")).unwrap();
         std::fs::write(folder.path().join("a/b"), "123").unwrap();

@@ -1,12 +1,12 @@
-//! `agent dataset`: known data for a backup to save, and what of it is there.
+//! `agent dataset`: writes test datasets for backup scenarios, and reads them back.
 //!
 //! - [`redis`]: keys of every type on every shard; [`redis_read`]: reading them back
 //! - [`nats`]: messages and consumers in streams; [`nats_read`]: reading them back
-//! - [`postgres`]: rows in tables of two schemas; [`postgres_read`]: digests of them and of all others
+//! - [`postgres`]: rows in tables of two schemas; [`postgres_read`]: digests of these and all other tables
 //! - [`etcd`]: keys with several revisions
-//! - [`notes`]: short texts that pods leave for each other
-//! - [`files`]: what lies in a folder; [`cut`]: damaged files; [`room`]: how much fits
-//! - [`bytes`]: contents that follow from names
+//! - [`notes`]: marker files that pods write for each other
+//! - [`files`]: folder listings; [`cut`]: damaging files; [`room`]: volume capacity
+//! - [`bytes`]: deterministic content derived from names
 
 mod bytes;
 mod cut;
@@ -29,12 +29,12 @@ use std::time::Duration;
 
 #[derive(Subcommand)]
 pub enum DatasetCommand {
-    /// Write keys of every type to every shard, as the environment names them, and print how many each took.
+    /// Write keys of every type to every shard that the environment names, and print the count per shard.
     RedisFill {
-        /// All keys begin with it.
+        /// Prefix of all keys.
         #[arg(long)]
         prefix: String,
-        /// A later cycle has other values under the same keys, further keys, and lacks some of the cycle before.
+        /// Each cycle writes new values to the same keys, adds keys, and deletes some of the previous cycle's.
         #[arg(long)]
         cycle: u32,
     },
@@ -43,14 +43,14 @@ pub enum DatasetCommand {
         #[arg(long, required = true)]
         prefix: Vec<String>,
     },
-    /// Publish messages to each stream, and let consumers take and acknowledge some.
+    /// Publish messages to each stream, and have consumers fetch and acknowledge some.
     NatsFill {
         #[arg(long, required = true)]
         stream: Vec<String>,
         #[arg(long)]
         cycle: u32,
     },
-    /// Print every message of the streams and the consumers made here.
+    /// Print every message of the streams, and the dataset's consumers.
     NatsDump {
         #[arg(long, required = true)]
         stream: Vec<String>,
@@ -60,57 +60,57 @@ pub enum DatasetCommand {
         #[arg(long, required = true)]
         stream: Vec<String>,
     },
-    /// Whether a replicated stream can be made and takes a message.
+    /// Check that a replicated stream can be created and accepts a message.
     NatsProbe,
-    /// Write rows of many types to tables of a PostgreSQL, in place of those of the cycle before.
+    /// Write rows of many types to PostgreSQL tables, replacing those of the previous cycle.
     PostgresFill {
         #[arg(long)]
         cycle: u32,
     },
-    /// Print digests of the tables and sequences made here.
+    /// Print digests of the dataset's tables and sequences.
     PostgresDump {
-        /// Of all others, too.
+        /// Include all other tables and sequences.
         #[arg(long)]
         everything: bool,
     },
     /// Drop all tables, views and sequences of a database.
     PostgresWipe,
-    /// Whether a table can be made and takes a row.
+    /// Check that a table can be created and accepts a row.
     PostgresProbe,
-    /// Print the time of a PostgreSQL once its write-ahead log up to there is archived.
+    /// Print the PostgreSQL server's current time, once the write-ahead log up to that time is archived.
     PostgresMoment {
         #[arg(long)]
         within_seconds: u64,
     },
-    /// Write keys to an etcd, in place of those of the cycle before.
+    /// Write keys to etcd, replacing those of the previous cycle.
     EtcdFill {
         #[arg(long)]
         cycle: u32,
     },
-    /// Print the keys made here with digests of their values, and their revisions.
+    /// Print the dataset's keys with their value digests and revisions.
     EtcdDump,
     /// Delete all keys of an etcd.
     EtcdWipe,
-    /// Whether a key can be written and deleted.
+    /// Check that a key can be written and deleted.
     EtcdProbe,
-    /// Print what lies below a folder, with sizes.
+    /// List a folder recursively, with sizes.
     Files { folder: PathBuf },
-    /// Damage a file below a folder; of a folder there, the largest file in it.
+    /// Damage the file at PATH below ROOT, or the largest file if PATH is a folder.
     Cut {
         root: PathBuf,
         path: PathBuf,
-        /// What becomes of it: `half` of it is left, it is `empty`, or its `last-byte` is another one.
+        /// The kind of damage: truncate to `half`, truncate to `empty`, or change the `last-byte`.
         #[arg(long, default_value_t)]
         damage: Damage,
     },
-    /// Make whole what was damaged.
+    /// Repair a damaged file.
     Mend { root: PathBuf, path: PathBuf },
-    /// Print size and digest of what would be damaged.
+    /// Print the size and digest of the file that `cut` would damage.
     Digest { root: PathBuf, path: PathBuf },
     /// Print how many bytes fit into a volume.
     Measure {
         folder: PathBuf,
-        /// Write no more than that.
+        /// Maximum number of bytes to write.
         #[arg(long)]
         at_most: u64,
     },
@@ -118,14 +118,14 @@ pub enum DatasetCommand {
     WriteNote { folder: PathBuf, name: String, text: String },
     /// Print the text of a file of a volume.
     ReadNote { folder: PathBuf, name: String },
-    /// Stay until told to end; then print what lies below a folder, with sizes.
+    /// Wait for SIGTERM, then list a folder recursively, with sizes.
     Watch { folder: PathBuf },
 }
 
 /// Runs one command.
 ///
 /// # Errors
-/// The store or the folder does not do what is asked of it.
+/// An operation on the store or the folder failed.
 pub async fn run(command: DatasetCommand) -> Result<()> {
     match command {
         DatasetCommand::RedisFill { prefix, cycle } => redis::fill(&prefix, cycle).await,

@@ -1,4 +1,5 @@
-//! Messages with headers, and consumers that have acknowledged some of them, in streams that are there.
+//! The test dataset for NATS: messages with headers in existing streams, and consumers that have acknowledged some of
+//! them.
 
 use std::time::{Duration, Instant};
 
@@ -21,32 +22,32 @@ use crate::settings::env;
 /// Messages of a cycle in each stream.
 const EACH: usize = 30;
 
-/// Of those delivered to a consumer, how many it leaves unacknowledged: some in the middle, so that its floor and what it
-/// has acknowledged differ.
+/// Number of messages delivered to a consumer. Some in the middle stay unacknowledged, so that the ack floor is below
+/// the last acknowledged message.
 const DELIVERED: usize = 10;
 
-/// Marks messages that are ours; its value is the cycle.
+/// Marks the dataset's messages. Its value is the cycle.
 pub const HEADER: &str = "Gauntlet-Kept";
 
-/// Our consumers begin with it.
+/// Name prefix of the dataset's consumers.
 pub const CONSUMER: &str = "gauntlet-kept";
 
-const ANSWERS: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// NetworkPolicies admit a new pod a moment after its start, and a server may just be away.
+/// NetworkPolicies admit a new pod shortly after it starts, and a server may be briefly down.
 const REACHED_WITHIN: Duration = Duration::from_secs(20);
 
-/// Between two requests that nobody takes; who leads a consumer cannot be watched.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// Retry interval after a "no responders" reply. Consumer leadership cannot be watched.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
     let settings = NatsSettings::from_env(env)?;
     let never = CancellationToken::new();
     let client = lifecycle::reach("NATS", REACHED_WITHIN, &never, || settings.connect("keeper")).await?;
-    Ok((settings, jetstream::ContextBuilder::new().timeout(ANSWERS).ack_timeout(ANSWERS).build(client)))
+    Ok((settings, jetstream::ContextBuilder::new().timeout(REQUEST_TIMEOUT).ack_timeout(REQUEST_TIMEOUT).build(client)))
 }
 
-/// Publishes the messages of a cycle to each stream, and lets its consumers take some.
+/// Publishes a cycle's messages to each stream, and has the stream's consumers fetch some.
 pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
     let (_, js) = connect().await?;
     let mut written = Vec::new();
@@ -63,7 +64,7 @@ pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
     output::json(&written)
 }
 
-/// A subject that a stream's pattern takes.
+/// A subject that matches a stream's pattern.
 fn concrete(pattern: &str) -> String {
     let words = pattern.split('.').map(|word| if matches!(word, "*" | ">") { "gauntlet-kept" } else { word });
     words.collect::<Vec<&str>>().join(".")
@@ -78,15 +79,15 @@ async fn publish(js: &jetstream::Context, stream: &str, subject: &str, cycle: u3
     headers.append("Gauntlet-Twice", name.as_str());
     let payload = bytes::of(&name, if number == 0 { 0 } else { 512 });
     let sent = js.publish_with_headers(subject.to_owned(), headers, payload.into()).await;
-    let acknowledged = sent.with_context(|| format!("{subject} takes no message"))?.await;
-    let acknowledged = acknowledged.with_context(|| format!("{subject} acknowledges no message"))?;
+    let acknowledged = sent.with_context(|| format!("publishing to {subject} failed"))?.await;
+    let acknowledged = acknowledged.with_context(|| format!("a message to {subject} was not acknowledged"))?;
     let acknowledged = stored(acknowledged)?;
     ensure!(acknowledged.stream == stream, "{subject} went to stream {}, not {stream}", acknowledged.stream);
     Ok(())
 }
 
-/// One consumer takes messages and acknowledges most of them; another has taken none. Both are on as many peers as their
-/// stream, which is the default.
+/// Creates two consumers: one fetches messages and acknowledges most, the other fetches none. Both inherit the stream's
+/// replica count.
 async fn consume(stream: &Stream) -> Result<()> {
     let config = |name: &str| pull::Config {
         durable_name: Some(format!("{CONSUMER}-{name}")),
@@ -94,39 +95,41 @@ async fn consume(stream: &Stream) -> Result<()> {
         ack_wait: Duration::from_secs(3600),
         ..pull::Config::default()
     };
-    stream.get_or_create_consumer(&format!("{CONSUMER}-fresh"), config("fresh")).await.context("it cannot be made")?;
+    stream
+        .get_or_create_consumer(&format!("{CONSUMER}-fresh"), config("fresh"))
+        .await
+        .context("the consumer cannot be created")?;
     let consumer = stream.get_or_create_consumer(&format!("{CONSUMER}-some"), config("some")).await?;
-    let until = Instant::now() + ANSWERS;
+    let until = Instant::now() + REQUEST_TIMEOUT;
     let taken = loop {
         match take(&consumer).await {
-            Err(error) if has_no_leader(&error) && Instant::now() < until => tokio::time::sleep(ASK_AGAIN).await,
+            Err(error) if has_no_leader(&error) && Instant::now() < until => tokio::time::sleep(RETRY_INTERVAL).await,
             taken => break taken?,
         }
     };
-    ensure!(taken == DELIVERED, "{taken} of {DELIVERED} messages came");
+    ensure!(taken == DELIVERED, "{taken} of {DELIVERED} messages were delivered");
     Ok(())
 }
 
 async fn take(consumer: &Consumer<pull::Config>) -> Result<usize> {
-    let mut messages = consumer.fetch().max_messages(DELIVERED).expires(ANSWERS).messages().await?;
+    let mut messages = consumer.fetch().max_messages(DELIVERED).expires(REQUEST_TIMEOUT).messages().await?;
     let mut taken = 0;
     while let Some(message) = messages.next().await {
-        let message = message.map_err(|error| anyhow::anyhow!("no message comes: {error}"))?;
+        let message = message.map_err(|error| anyhow::anyhow!("fetching a message failed: {error}"))?;
         if taken % 4 != 2 {
-            message.double_ack().await.map_err(|error| anyhow::anyhow!("it cannot be acknowledged: {error}"))?;
+            message.double_ack().await.map_err(|error| anyhow::anyhow!("a message cannot be acknowledged: {error}"))?;
         }
         taken += 1;
     }
     Ok(taken)
 }
 
-/// A consumer that was made a moment ago takes no requests until its servers have elected who leads it: nobody responds,
-/// which the client tells by the status alone.
+/// A new consumer has no responders until its leader is elected. The client library exposes this only as status 503.
 fn has_no_leader(error: &anyhow::Error) -> bool {
     error.to_string().contains("503")
 }
 
-/// Deletes streams; one that is not there is deleted.
+/// Deletes streams. A missing stream is not an error.
 pub async fn wipe(streams: &[String]) -> Result<()> {
     let (_, js) = connect().await?;
     for name in streams {
@@ -143,16 +146,16 @@ pub fn is_missing(kind: &GetStreamErrorKind) -> bool {
     matches!(kind, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
 }
 
-/// Whether a stream can be made, takes a message on all its replicas, and can be deleted.
+/// Checks that a replicated stream can be created, accepts a message, and can be deleted.
 pub async fn probe() -> Result<()> {
     let (settings, js) = connect().await?;
     let name = "GAUNTLET_PROBE";
     let made = js.get_or_create_stream(settings.stream(name, "gauntlet.probe")).await;
-    made.context("no stream can be made")?;
-    let sent = js.publish("gauntlet.probe", "probe".into()).await.context("no message is taken")?;
-    stored(sent.await.context("no message is acknowledged")?)?;
+    made.context("the stream cannot be created")?;
+    let sent = js.publish("gauntlet.probe", "probe".into()).await.context("a message cannot be published")?;
+    stored(sent.await.context("the message was not acknowledged")?)?;
     js.delete_stream(name).await.context("the stream cannot be deleted")?;
-    output::line(format_args!("a stream with {} replicas takes messages", settings.replicas))
+    output::line(format_args!("a stream with {} replicas accepts messages", settings.replicas))
 }
 
 #[cfg(test)]

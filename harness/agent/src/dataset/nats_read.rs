@@ -10,10 +10,10 @@ use super::bytes::Summary;
 use super::nats::{CONSUMER, HEADER, connect, is_missing};
 use crate::output;
 
-/// Messages asked for at a time.
-const AT_ONCE: usize = 16;
+/// Number of concurrent message requests.
+const CONCURRENCY: usize = 16;
 
-/// Prints every message of the streams, and our consumers. A stream that is not there is left out.
+/// Prints every message of the streams, and the dataset's consumers. Missing streams are skipped.
 pub async fn dump(streams: &[String]) -> Result<()> {
     let (_, js) = connect().await?;
     let mut dump = NatsDump::default();
@@ -33,7 +33,7 @@ pub async fn dump(streams: &[String]) -> Result<()> {
 async fn read(stream: &Stream) -> Result<nats::Stream> {
     let info = stream.cached_info();
     let sequences = info.state.first_sequence..=info.state.last_sequence;
-    let messages = stream::iter(sequences).map(|at| message(stream, at)).buffered(AT_ONCE);
+    let messages = stream::iter(sequences).map(|at| message(stream, at)).buffered(CONCURRENCY);
     let found: Vec<Option<(u64, Message)>> = messages.try_collect().await?;
     let mut read = nats::Stream {
         replicas: info.config.num_replicas as u64,
@@ -47,12 +47,12 @@ async fn read(stream: &Stream) -> Result<nats::Stream> {
             continue;
         }
         let config = &info.config;
-        let told = format!(
+        let config_summary = format!(
             "{:?} {:?} {:?} {:?} {}",
             config.durable_name, config.ack_policy, config.ack_wait, config.filter_subject, config.num_replicas
         );
         let consumer = Consumer {
-            config: told,
+            config: config_summary,
             acknowledged: info.ack_floor.stream_sequence,
             delivered: info.delivered.stream_sequence,
             pending_acks: info.num_ack_pending as u64,
@@ -62,7 +62,7 @@ async fn read(stream: &Stream) -> Result<nats::Stream> {
     Ok(read)
 }
 
-/// Nothing where there is no message at this sequence.
+/// `None` if there is no message at this sequence.
 async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)>> {
     let found = match stream.get_raw_message(sequence).await {
         Ok(found) => found,
@@ -86,6 +86,6 @@ async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)
         values.iter().for_each(|value| summary.add(value.as_bytes()));
     }
     summary.add(&found.payload);
-    let ours = found.headers.get(HEADER).is_some();
-    Ok(Some((sequence, Message { subject: found.subject.to_string(), digest: summary.finish(), ours })))
+    let in_dataset = found.headers.get(HEADER).is_some();
+    Ok(Some((sequence, Message { subject: found.subject.to_string(), digest: summary.finish(), in_dataset })))
 }

@@ -1,4 +1,4 @@
-//! Short texts in files, by which pods tell whether they have the same volume.
+//! Marker files, used to determine whether pods share a volume.
 
 use std::fs::File;
 use std::io::Write;
@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 
 use crate::output;
 
-/// Writes a text to a file, and waits until the volume has it.
+/// Writes a text to a file and fsyncs it.
 pub fn write(folder: &Path, name: &str, text: &str) -> Result<()> {
     let path = folder.join(name);
     let written = File::create(&path).and_then(|mut file| {
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_is_read_and_what_was_not_is_an_error() {
+    fn note_is_read_back_and_missing_note_is_an_error() {
         let folder = tempfile::tempdir().unwrap();
         write(folder.path(), "a", "one").unwrap();
         assert_eq!(read(folder.path(), "a").unwrap(), "one");

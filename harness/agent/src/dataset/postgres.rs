@@ -1,4 +1,4 @@
-//! Known data in a PostgreSQL: rows of many types in two schemas, with keys, references and sequences.
+//! The test dataset for PostgreSQL: rows of many types in two schemas, with keys, references and sequences.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use crate::{lifecycle, output};
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-/// How long policies may take to let a new pod reach what it may, and a server that was restored to come up.
+/// Time for NetworkPolicies to admit a new pod, and for a restored server to start.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Between two looks at the archive.
+/// Poll interval for the WAL archive.
 const PAUSE: Duration = Duration::from_millis(500);
 
 const NOW: &str = "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US+00')";
@@ -25,17 +25,17 @@ const NOW: &str = "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM
 const WIPE: &str = include_str!("postgres_wipe.sql");
 
 /// # Errors
-/// The environment does not say where the server is, or it cannot be reached.
+/// The environment does not name the server, or the server is unreachable.
 pub async fn connect() -> Result<Client> {
     let settings = postgres_link::settings(CONNECTS_WITHIN)?;
     let connect = async || postgres_link::connect(&settings).await.map_err(with_cause);
     lifecycle::reach("PostgreSQL", REACHED_WITHIN, &CancellationToken::new(), connect).await
 }
 
-/// The rows that a statement gives.
+/// Runs a statement and returns its rows.
 ///
 /// # Errors
-/// The server refuses it, or ends the connection.
+/// The server rejects the statement or closes the connection.
 pub async fn rows(client: &Client, statement: &str) -> Result<Vec<SimpleQueryRow>> {
     let row = |message| match message {
         SimpleQueryMessage::Row(row) => Some(row),
@@ -44,13 +44,18 @@ pub async fn rows(client: &Client, statement: &str) -> Result<Vec<SimpleQueryRow
     Ok(client.simple_query(statement).await.map_err(with_cause)?.into_iter().filter_map(row).collect())
 }
 
-/// Puts the data of a cycle in the place of that of the cycle before.
+/// Replaces the previous cycle's data with this cycle's.
 pub async fn fill(cycle: u32) -> Result<()> {
-    connect().await?.batch_execute(&filling(cycle)).await.map_err(with_cause).context("known data cannot be written")
+    connect()
+        .await?
+        .batch_execute(&fill_sql(cycle))
+        .await
+        .map_err(with_cause)
+        .context("the test dataset cannot be written")
 }
 
-/// One transaction: all of it is there, or nothing.
-fn filling(cycle: u32) -> String {
+/// The SQL that writes a cycle's data in one transaction.
+fn fill_sql(cycle: u32) -> String {
     format!(
         "BEGIN;
         DROP SCHEMA IF EXISTS {OWN} CASCADE;
@@ -73,24 +78,24 @@ fn filling(cycle: u32) -> String {
     )
 }
 
-/// Deletes all data of the database, known or not.
+/// Deletes all data in the database, including data outside the dataset.
 pub async fn wipe() -> Result<()> {
     connect().await?.batch_execute(WIPE).await.map_err(with_cause).context("the tables cannot be dropped")
 }
 
-/// Whether a table can be made and takes a row.
+/// Checks that a table can be created and accepts a row.
 pub async fn probe() -> Result<()> {
     let table = format!("{OWN}_probe");
     let attempt =
         format!("BEGIN; CREATE TABLE {table} (id int); INSERT INTO {table} VALUES (1); DROP TABLE {table}; COMMIT;");
     connect().await?.batch_execute(&attempt).await.map_err(with_cause)?;
-    output::line("a new table takes a row")
+    output::line("a new table accepts a row")
 }
 
-/// Prints the present moment, once the write-ahead log up to there is archived, or was not `within` that time.
+/// Prints the server's current time, once the write-ahead log up to that time is archived or `within` has elapsed.
 ///
 /// # Errors
-/// The server does not say, or does not let this user finish a file of its log.
+/// A query fails, or this user may not switch the WAL segment.
 pub async fn moment(within: Duration) -> Result<()> {
     let client = connect().await?;
     let time = value(&client, NOW).await?;
@@ -103,7 +108,7 @@ pub async fn moment(within: Duration) -> Result<()> {
     output::json(&RecoveryMoment { time, unarchived })
 }
 
-/// Finishes the present file of the log, and waits until it is archived: why it is not, where it is not.
+/// Switches the WAL segment and waits until it is archived. Returns the reason if it is not.
 async fn unarchived(client: &Client, within: Duration) -> Result<Option<String>> {
     if value(client, "SHOW archive_mode").await? == "off" {
         return Ok(Some("archive_mode is off".to_owned()));
@@ -117,7 +122,7 @@ async fn unarchived(client: &Client, within: Duration) -> Result<Option<String>>
         }
         if Instant::now() >= until {
             let seconds = within.as_secs();
-            return Ok(Some(format!("{file} was not archived within {seconds} s; the last file that was is {last:?}")));
+            return Ok(Some(format!("{file} was not archived within {seconds} s; the last archived file is {last:?}")));
         }
         sleep(PAUSE).await;
     }
@@ -126,5 +131,5 @@ async fn unarchived(client: &Client, within: Duration) -> Result<Option<String>>
 async fn value(client: &Client, statement: &str) -> Result<String> {
     let rows = rows(client, statement).await?;
     let value = rows.first().and_then(|row| row.get(0));
-    value.map(str::to_owned).context("the server gives no answer")
+    value.map(str::to_owned).context("the server returned no value")
 }

@@ -1,4 +1,4 @@
-//! What a PostgreSQL database holds, by digests that the server computes: no row leaves it.
+//! Reads a PostgreSQL database as digests. The server computes them, so no row leaves it.
 
 use std::collections::BTreeMap;
 
@@ -13,30 +13,30 @@ use crate::postgres_link::with_cause;
 /// All tables, materialized views and sequences that belong to no extension, each with a digest of its definition.
 const RELATIONS: &str = include_str!("postgres_relations.sql");
 
-/// One moment for all tables, and values written in one way, whatever the database has set.
+/// One snapshot for all tables, with fixed output formats regardless of the database's settings.
 const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET timezone = 'UTC'; SET bytea_output = hex; \
     SET extra_float_digits = 1; SET search_path = pg_catalog; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
-/// Prints them: only those of known data, or those of everybody.
+/// Prints the digests of the dataset's relations, or of all relations if `everything` is set.
 pub async fn dump(everything: bool) -> Result<()> {
     let client = connect().await?;
     client.batch_execute(BEGIN).await.map_err(with_cause)?;
     let mut relations = BTreeMap::new();
     for row in rows(&client, RELATIONS).await? {
-        let column = |number: usize| row.get(number).context("the server leaves out a column");
+        let column = |number: usize| row.get(number).context("a column is missing from the result");
         let (schema, name, kind, path) = (column(0)?, column(1)?, column(2)?, column(3)?);
-        let ours = schema == OWN || name == OWN;
-        if !ours && !everything {
+        let in_dataset = schema == OWN || name == OWN;
+        if !in_dataset && !everything {
             continue;
         }
         let contents = contents(&client, kind, path).await.with_context(|| format!("{path} cannot be read"))?;
-        let relation = Relation { schema: schema.to_owned(), ours, definition: column(4)?.to_owned(), contents };
+        let relation = Relation { schema: schema.to_owned(), in_dataset, definition: column(4)?.to_owned(), contents };
         relations.insert(path.to_owned(), relation);
     }
     output::json(&PostgresDump { relations })
 }
 
-/// `path` is quoted as SQL wants it.
+/// `path` is a quoted SQL identifier.
 async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
     let statement = match kind {
         "S" => format!(
@@ -51,7 +51,7 @@ async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
     };
     let answer = rows(client, &statement).await?;
     let Some((first, second)) = answer.first().and_then(|row| Some((row.get(0)?, row.get(1)?))) else {
-        bail!("the server has no answer");
+        bail!("the server returned no row");
     };
     Ok(match kind {
         "S" => Contents::Sequence { last: first.parse()?, is_used: second == "t" },

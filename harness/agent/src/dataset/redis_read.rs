@@ -12,7 +12,7 @@ use super::bytes::Summary;
 use super::redis::router;
 use crate::output;
 
-/// Keys asked for at a time.
+/// Number of keys per pipeline.
 const BATCH: usize = 200;
 
 /// Prints every key below the prefixes.
@@ -26,10 +26,10 @@ pub async fn dump(prefixes: &[String]) -> Result<()> {
         let mut connection = router.connect(owner).await?;
         for prefix in prefixes {
             let keys =
-                scan(&mut connection, prefix).await.with_context(|| format!("{owner} does not list its keys"))?;
+                scan(&mut connection, prefix).await.with_context(|| format!("scanning the keys of {owner} failed"))?;
             for batch in keys.chunks(BATCH) {
                 let read = read(&mut connection, owner, batch).await;
-                dump.keys.extend(read.with_context(|| format!("{owner} does not give its values"))?);
+                dump.keys.extend(read.with_context(|| format!("reading values from {owner} failed"))?);
             }
         }
     }
@@ -50,7 +50,7 @@ async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Ve
         found.extend(keys);
         cursor = next;
         if cursor == 0 {
-            // A scan may tell of a key twice.
+            // SCAN may return a key more than once.
             found.sort();
             found.dedup();
             return Ok(found);
@@ -58,7 +58,7 @@ async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Ve
     }
 }
 
-/// A key that goes between two questions is left out, as one that went before them.
+/// Reads a batch of keys. A key that expires or is deleted between the two queries is omitted.
 async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[String]) -> Result<Vec<(String, RedisKey)>> {
     let mut about = redis::pipe();
     for key in keys {
@@ -70,9 +70,9 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
     for (key, about) in keys.iter().zip(about.chunks(2)) {
         let kind = String::from_redis_value(about[0].clone())?;
         let expires = i64::from_redis_value(about[1].clone())?;
-        if let Some(questions) = questions(&kind, key) {
-            known.push((key, kind, expires, questions.len()));
-            for question in questions {
+        if let Some(read_commands) = read_commands(&kind, key) {
+            known.push((key, kind, expires, read_commands.len()));
+            for question in read_commands {
                 asking.add_command(question);
             }
         }
@@ -92,8 +92,8 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
     Ok(read)
 }
 
-/// What tells the whole value of a key; nothing for a key that is gone.
-fn questions(kind: &str, key: &str) -> Option<Vec<Cmd>> {
+/// The commands that read a key's whole value. `None` if the key no longer exists.
+fn read_commands(kind: &str, key: &str) -> Option<Vec<Cmd>> {
     let ask = |words: &[&str]| {
         let mut command = redis::cmd(words[0]);
         for word in &words[1..] {
@@ -116,7 +116,7 @@ fn questions(kind: &str, key: &str) -> Option<Vec<Cmd>> {
     }
 }
 
-/// `None` where the key went away meanwhile.
+/// `None` if the key no longer exists.
 fn digest(kind: &str, answers: impl Iterator<Item = Value>) -> Option<String> {
     let mut summary = Summary::default();
     let mut gone = false;
@@ -138,8 +138,8 @@ fn digest(kind: &str, answers: impl Iterator<Item = Value>) -> Option<String> {
     (!gone).then(|| summary.finish())
 }
 
-/// What `XINFO GROUPS` tells, without what a server counts for itself: reading by a group goes to replicas and into the log
-/// as `XCLAIM`, which leaves these out, so they are others after a failover or a restart.
+/// Removes `entries-read` and `lag` from `XINFO GROUPS` output. Group reads reach replicas and the AOF as `XCLAIM`,
+/// which omits these counters, so they differ after a failover or restart.
 fn without_counts(parts: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
     let mut kept = Vec::new();
     let mut parts = parts.into_iter();
@@ -153,7 +153,7 @@ fn without_counts(parts: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
     kept
 }
 
-/// The words of an answer, however it is nested.
+/// Flattens a nested reply into its elements.
 fn flat(value: Value) -> Vec<Vec<u8>> {
     match value {
         Value::BulkString(bytes) => vec![bytes],
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_server_counts_for_itself_is_no_part_of_a_stream() {
+    fn stream_digest_ignores_server_local_counters() {
         let digest = |words_: &[&str]| digest("stream", [words(words_)].into_iter());
         let group = ["name", "readers", "pending", "1", "entries-read", "1", "lag", "3"];
         assert_eq!(digest(&group), digest(&["name", "readers", "pending", "1", "entries-read", "0", "lag", ""]));
@@ -193,6 +193,6 @@ mod tests {
     #[test]
     fn a_key_that_is_gone_has_no_digest() {
         assert_eq!(digest("string", [Value::Nil].into_iter()), None);
-        assert!(questions("none", "k").is_none());
+        assert!(read_commands("none", "k").is_none());
     }
 }

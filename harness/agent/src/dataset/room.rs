@@ -1,4 +1,4 @@
-//! How much fits into a volume, and what somebody else has left on it in the end.
+//! Measures a volume's capacity, and lists its contents at shutdown.
 
 use std::fs;
 use std::io::{ErrorKind, Write};
@@ -11,11 +11,11 @@ use super::files;
 use crate::lifecycle;
 use crate::output;
 
-/// Bytes written at once: a page, which is what volumes in memory are counted in.
+/// Bytes per write: one page, the allocation unit of memory-backed volumes.
 const PIECE: usize = 4096;
 
-/// Writes until the volume takes no more, or has taken `at_most` bytes, takes that away again and prints how much it was
-/// and what the refusal said.
+/// Writes until the volume is full or `at_most` bytes are written, then removes the file. Prints the byte count and the
+/// write error.
 pub fn measure(folder: &Path, at_most: u64) -> Result<()> {
     let path = folder.join(".gauntlet-room");
     let measured = fill(&path, at_most);
@@ -25,7 +25,7 @@ pub fn measure(folder: &Path, at_most: u64) -> Result<()> {
 }
 
 fn fill(path: &Path, at_most: u64) -> Result<(u64, Option<String>)> {
-    let mut file = fs::File::create(path).with_context(|| format!("{} cannot be made", path.display()))?;
+    let mut file = fs::File::create(path).with_context(|| format!("{} cannot be created", path.display()))?;
     let mut fits = 0;
     while fits < at_most {
         match file.write(&[1; PIECE]) {
@@ -33,13 +33,13 @@ fn fill(path: &Path, at_most: u64) -> Result<(u64, Option<String>)> {
             Err(error) if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) => {
                 return Ok((fits, Some(error.to_string())));
             }
-            Err(error) => bail!("the volume refuses for another reason than space: {error}"),
+            Err(error) => bail!("the write failed, but not because the volume is full: {error}"),
         }
     }
     Ok((fits, None))
 }
 
-/// Stays until told to end, and prints then what lies in the folder.
+/// Waits for SIGTERM, then lists the folder.
 pub async fn watch(folder: &Path) -> Result<()> {
     lifecycle::shutdown_on_signal()?.cancelled().await;
     files::list(folder)
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_volume_with_room_takes_what_is_asked_and_keeps_nothing() {
+    fn measuring_stops_at_the_limit_and_leaves_no_file() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("x");
         assert_eq!(fill(&path, 3 * 4096).unwrap(), (3 * 4096, None));
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_device_is_told_by_its_refusal() {
+    fn full_device_reports_its_write_error() {
         let (fits, refusal) = fill(Path::new("/dev/full"), 8192).unwrap();
         assert_eq!(fits, 0);
         assert!(refusal.unwrap().contains("No space left"));

@@ -1,4 +1,4 @@
-//! Requests to a NATS server and to the API of its JetStream, which takes and gives JSON.
+//! Requests to a NATS server and to its JetStream JSON API.
 
 use std::path::Path;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use crate::output;
 
-/// A connection, and how long each answer may take.
+/// A connection and its request timeout.
 pub(super) struct Api {
     pub client: Client,
     pub timeout: Duration,
@@ -22,13 +22,13 @@ impl Api {
         self.client.send_request(subject.to_owned(), request).await.with_context(|| format!("no answer on {subject}"))
     }
 
-    /// What JetStream answers on `$JS.API.<subject>`, unless it refuses.
+    /// Sends a request to `$JS.API.<subject>`. An error response becomes an `Err`.
     pub async fn ask(&self, subject: &str, body: Value) -> Result<Value> {
         let body = if body.is_null() { vec![] } else { body.to_string().into_bytes() };
         accepted(&self.request(&format!("$JS.API.{subject}"), None, body).await?.payload)
     }
 
-    /// All pages of the list that the answers have in `field`.
+    /// Collects the list in `field` from all pages of the response.
     pub async fn names(&self, subject: &str, field: &str) -> Result<Vec<String>> {
         let mut names = Vec::new();
         loop {
@@ -41,17 +41,19 @@ impl Api {
         }
     }
 
-    /// The headers and the body of the message of a stream that the request selects, as texts.
+    /// The headers and body, as text, of the stream message that the request selects.
     pub async fn stored(&self, stream: &str, request: Value) -> Result<(String, String)> {
         let answer = self.ask(&format!("STREAM.MSG.GET.{stream}"), request).await?;
         let decoded = |field: &str| {
             let bytes = BASE64_STANDARD.decode(answer["message"][field].as_str().unwrap_or_default());
-            bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).context("JetStream's answer is no Base64")
+            bytes
+                .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+                .context("JetStream's response is not valid Base64")
         };
         Ok((decoded("hdrs")?, decoded("data")?))
     }
 
-    /// A request that removes something. The real command would ask a person first.
+    /// Sends a destructive request. Requires `force`, where the real command would prompt.
     pub async fn remove(&self, subject: &str, force: bool) -> Result<()> {
         if !force {
             bail!("nothing is removed without --force");
@@ -60,15 +62,15 @@ impl Api {
     }
 }
 
-/// What JetStream answered, unless it refused.
+/// Parses a JetStream response. An error response becomes an `Err`.
 pub(super) fn accepted(answer: &[u8]) -> Result<Value> {
     match refusal(answer) {
-        Some(why) => bail!("JetStream refuses: {why}"),
-        None => serde_json::from_slice(answer).context("the answer of JetStream is no JSON"),
+        Some(why) => bail!("JetStream rejected the request: {why}"),
+        None => serde_json::from_slice(answer).context("JetStream's response is not valid JSON"),
     }
 }
 
-/// The refusal in an answer of JetStream, if it is one.
+/// The error in a JetStream response, if any.
 pub(super) fn refusal(answer: &[u8]) -> Option<String> {
     let answer: Value = serde_json::from_slice(answer).ok()?;
     let error = answer.get("error")?;
@@ -76,7 +78,7 @@ pub(super) fn refusal(answer: &[u8]) -> Option<String> {
     Some(format!("{description} (code {}, {})", error["code"], error["err_code"]))
 }
 
-/// A configuration: what `base` has, then what the file has, then those fields of `options` that are not null.
+/// Merges a configuration: `base`, overridden by the file, overridden by the non-null fields of `options`.
 pub(super) fn configuration(base: Value, file: Option<&Path>, options: Value) -> Result<Value> {
     let read = |file: &Path| -> Result<Value> { Ok(serde_json::from_slice(&std::fs::read(file)?)?) };
     let of_file = file.map(|file| read(file).with_context(|| format!("{} could not be read", file.display())));

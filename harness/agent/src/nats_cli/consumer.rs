@@ -14,7 +14,7 @@ use crate::output;
 
 #[derive(Subcommand)]
 pub(super) enum ConsumerCommand {
-    /// Make a durable consumer.
+    /// Create a durable consumer.
     #[command(alias = "create")]
     Add(Box<Settings>),
     /// List the consumers of a stream.
@@ -24,7 +24,7 @@ pub(super) enum ConsumerCommand {
         /// As JSON.
         #[arg(short, long)]
         json: bool,
-        /// Names alone, as without it.
+        /// Print only names (the default).
         #[arg(short, long)]
         names: bool,
     },
@@ -32,7 +32,7 @@ pub(super) enum ConsumerCommand {
     Info {
         stream: String,
         name: String,
-        /// As JSON, as without it.
+        /// Print JSON (the default).
         #[arg(short, long)]
         json: bool,
     },
@@ -42,7 +42,7 @@ pub(super) enum ConsumerCommand {
         name: String,
         #[arg(long, default_value_t = 1)]
         count: u64,
-        /// Their bodies alone, as without it.
+        /// Print only the bodies (the default).
         #[arg(short, long)]
         raw: bool,
     },
@@ -55,12 +55,12 @@ pub(super) enum ConsumerCommand {
     },
 }
 
-/// What is not given has the server's default, but every message is to be acknowledged.
+/// Unset options take the server's defaults, except that the ack policy defaults to `explicit`.
 #[derive(Args)]
 #[command(allow_negative_numbers = true)]
 pub(super) struct Settings {
     stream: String,
-    /// Else the one in `--config`.
+    /// Defaults to the name in `--config`.
     name: Option<String>,
     /// A JSON file with the configuration.
     #[arg(long)]
@@ -86,7 +86,7 @@ pub(super) struct Settings {
     wait: Option<u64>,
     #[arg(long = "backoff", value_parser = ["none"])]
     _backoff: Option<String>,
-    /// These only keep the real command from asking.
+    /// Ignored: these only suppress the real command's prompts.
     #[arg(long = "defaults", aliases = ["pull", "no-headers-only"], action = clap::ArgAction::Count)]
     _answers: u8,
 }
@@ -108,7 +108,7 @@ impl ConsumerCommand {
         match self {
             Self::Add(settings) => {
                 let (stream, config) = (&settings.stream, settings.configuration()?);
-                let name = config["durable_name"].as_str().context("say what the consumer is called")?;
+                let name = config["durable_name"].as_str().context("a consumer name is required")?;
                 let subject = format!("CONSUMER.DURABLE.CREATE.{stream}.{name}");
                 output::json(&api.ask(&subject, json!({"stream_name": stream, "config": config})).await?)
             }
@@ -131,7 +131,7 @@ impl ConsumerCommand {
     }
 }
 
-/// A message keeps the subject that it was published on, so it needs a subscription of its own to be told from other answers.
+/// A delivered message keeps its original subject, so it needs its own inbox to be distinguished from other replies.
 async fn take_next(api: &Api, stream: &str, consumer: &str) -> Result<()> {
     let request = async_nats::Request::new().inbox(api.client.new_inbox()).timeout(Some(api.timeout));
     let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");

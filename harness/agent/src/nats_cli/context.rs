@@ -1,5 +1,5 @@
-//! Which servers `nats` uses and how it is let in: by its options, else by the environment, else by a context. Contexts are the files
-//! `nats/context/NAME.json` in the user's configuration, which the NATS chart mounts.
+//! The servers and credentials that `nats` uses: from its options, then the environment, then a context. Contexts are
+//! the files `nats/context/NAME.json` in the user's configuration folder, which the NATS chart mounts.
 
 use std::fs;
 use std::path::PathBuf;
@@ -14,35 +14,35 @@ use crate::output;
 use crate::settings::env;
 use crate::tls::TlsFiles;
 
-/// The settings of a connection, under the names that the file of a context has for them.
+/// Connection settings, with the field names of a context file.
 #[derive(Args, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Connection {
-    /// Servers to connect to, comma-separated; else NATS_URL.
+    /// Servers to connect to, comma-separated; defaults to NATS_URL.
     #[arg(short = 's', long = "server", global = true)]
     url: Option<String>,
-    /// Whom to trust; else NATS_CA.
+    /// CA certificate file; defaults to NATS_CA.
     #[arg(long = "tlsca", alias = "tlscacert", global = true)]
     ca: Option<String>,
-    /// Our certificate; else NATS_CERT.
+    /// Client certificate file; defaults to NATS_CERT.
     #[arg(long = "tlscert", global = true)]
     cert: Option<String>,
-    /// Our key; else NATS_KEY.
+    /// Client key file; defaults to NATS_KEY.
     #[arg(id = "tlskey", long = "tlskey", global = true)]
     key: Option<String>,
-    /// A user, or a token where there is no password; else NATS_USER.
+    /// A user, or a token if there is no password; defaults to NATS_USER.
     #[arg(long, global = true)]
     user: Option<String>,
-    /// Else NATS_PASSWORD.
+    /// Defaults to NATS_PASSWORD.
     #[arg(long, global = true)]
     password: Option<String>,
-    /// Else NATS_TOKEN.
+    /// Defaults to NATS_TOKEN.
     #[arg(long, global = true)]
     token: Option<String>,
-    /// A file with a JWT and its seed; else NATS_CREDS.
+    /// A file with a JWT and its seed; defaults to NATS_CREDS.
     #[arg(long, global = true)]
     creds: Option<String>,
-    /// A file with a seed; else NATS_NKEY.
+    /// A file with a seed; defaults to NATS_NKEY.
     #[arg(long, global = true)]
     nkey: Option<String>,
 }
@@ -55,7 +55,7 @@ impl Connection {
         Self { url, ca, cert, key, user, password, token, creds, nkey }
     }
 
-    /// What this leaves open is taken from `other`. Files of contexts have empty texts for that.
+    /// Fills unset fields from `other`. Context files use empty strings for unset fields.
     pub fn or(self, other: Self) -> Self {
         let first = |one: Option<String>, other| [one, other].into_iter().flatten().find(|it| !it.is_empty());
         Self {
@@ -102,7 +102,7 @@ impl Connection {
     }
 }
 
-/// What stands before the `@` of the first server.
+/// The credentials before the `@` in the first server URL.
 fn credentials_in(url: &str) -> Connection {
     let first = url.split(',').next().unwrap_or(url);
     let Some((login, _)) = first.split_once("://").map_or(first, |(_, rest)| rest).rsplit_once('@') else {
@@ -121,7 +121,7 @@ impl Contexts {
         Self(env("XDG_CONFIG_HOME").map_or_else(of_home, PathBuf::from).join("nats"))
     }
 
-    /// What the options say, and what the environment and the context add.
+    /// Completes the options from the environment and the context.
     pub fn complete(&self, options: Connection, context: Option<String>) -> Result<Connection> {
         let name = context.or_else(|| env("NATS_CONTEXT")).or_else(|| self.selected());
         let of_context = name.map(|name| self.read(&name)).transpose()?.unwrap_or_default();
@@ -134,7 +134,8 @@ impl Contexts {
 
     fn read(&self, name: &str) -> Result<Connection> {
         let text = fs::read(self.file(name)).with_context(|| format!("unknown context {name:?}"))?;
-        serde_json::from_slice(&text).with_context(|| format!("{} is no context", self.file(name).display()))
+        serde_json::from_slice(&text)
+            .with_context(|| format!("{} is not a valid context file", self.file(name).display()))
     }
 
     fn write(&self, name: &str, connection: &Connection) -> Result<()> {
@@ -206,7 +207,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn options_outweigh_the_selected_context_and_its_empty_texts_say_nothing() {
+    fn options_override_the_context_and_empty_strings_are_unset() {
         let folder = tempfile::tempdir().unwrap();
         let contexts = Contexts(folder.path().to_owned());
         fs::create_dir(folder.path().join("context")).unwrap();

@@ -11,12 +11,12 @@ use super::messages::given_or_read;
 use super::units;
 use crate::output;
 
-/// The header of a message which says that its key has no value any more.
+/// The header that marks a key as deleted.
 const OPERATION: &str = "KV-Operation";
 
 #[derive(Subcommand)]
 pub(super) enum KvCommand {
-    /// Make a bucket.
+    /// Create a bucket.
     Add {
         bucket: String,
         /// How many values of each key are kept.
@@ -29,15 +29,15 @@ pub(super) enum KvCommand {
         #[arg(long, default_value = "file", value_parser = ["file", "memory"])]
         storage: String,
     },
-    /// Give a key a value, or what is on standard input.
+    /// Set a key to the given value, or to standard input.
     Put { bucket: String, key: String, value: Option<String> },
-    /// The same, unless it has one.
+    /// Set a key, unless it already has a value.
     Create { bucket: String, key: String, value: Option<String> },
     /// Print the value of a key.
     Get {
         bucket: String,
         key: String,
-        /// The value alone.
+        /// Print only the value.
         #[arg(long)]
         raw: bool,
     },
@@ -46,7 +46,7 @@ pub(super) enum KvCommand {
     Del {
         bucket: String,
         key: Option<String>,
-        /// Without it, nothing is removed: nobody is asked here.
+        /// Required, since there is no confirmation prompt.
         #[arg(short, long)]
         force: bool,
     },
@@ -54,7 +54,7 @@ pub(super) enum KvCommand {
     #[command(alias = "list")]
     Ls {
         bucket: Option<String>,
-        /// Names alone, as without it.
+        /// Print only names (the default).
         #[arg(short, long)]
         names: bool,
     },
@@ -106,7 +106,7 @@ async fn write(api: &Api, bucket: &str, key: &str, headers: Option<HeaderMap>, v
     accepted(&api.request(&format!("$KV.{bucket}.{key}"), headers, value).await?.payload).map(drop)
 }
 
-/// Nothing where the key was removed.
+/// `None` if the key was deleted.
 async fn read(api: &Api, bucket: &str, key: &str) -> Result<Option<String>> {
     let last = json!({"last_by_subj": format!("$KV.{bucket}.{key}")});
     let (headers, value) = api.stored(&format!("KV_{bucket}"), last).await?;

@@ -29,7 +29,7 @@ pub(super) enum MessageCommand {
     Sub {
         #[command(flatten)]
         incoming: Incoming,
-        /// Their bodies alone.
+        /// Print only the bodies.
         #[arg(short, long)]
         raw: bool,
     },
@@ -38,7 +38,7 @@ pub(super) enum MessageCommand {
         #[command(flatten)]
         incoming: Incoming,
         body: Option<String>,
-        /// With their own bodies.
+        /// Reply with each request's own body.
         #[arg(long)]
         echo: bool,
     },
@@ -47,14 +47,14 @@ pub(super) enum MessageCommand {
 #[derive(Args)]
 pub(super) struct Outgoing {
     subject: String,
-    /// Else standard input. `{{Count}}` stands for the number of the message.
+    /// Defaults to standard input. `{{Count}}` is replaced by the message number.
     body: Option<String>,
     #[arg(long, default_value_t = 1)]
     count: u64,
     /// `NAME:VALUE`
     #[arg(short = 'H', long)]
     header: Vec<String>,
-    /// Answers are always printed without anything else.
+    /// Ignored: replies are always printed raw.
     #[arg(short, long)]
     raw: bool,
 }
@@ -62,7 +62,7 @@ pub(super) struct Outgoing {
 #[derive(Args)]
 pub(super) struct Incoming {
     subject: String,
-    /// End after so many messages.
+    /// Exit after this many messages.
     #[arg(long)]
     count: Option<usize>,
     #[arg(long)]

@@ -1,26 +1,25 @@
-//! `agent nats`: the commands of `nats` that jobs, hooks and tests of deployments use, with its names for commands, options and
-//! environment variables. Embedded clusters have it in the image `natsio/nats-box`.
+//! `agent nats`: the `nats` commands that deployments' jobs, hooks and tests use, with the same command, option and
+//! environment variable names. Embedded clusters provide it in the image `natsio/nats-box`.
 //!
 //! - `context`: which servers are used, and with which credentials
 //! - `messages`: `pub`, `sub`, `request`, `reply`
 //! - `stream`, `consumer`, `kv`: the commands of these names
 //! - `snapshot`, `restore`: backups
-//! - `api`: requests to JetStream; `units`: durations and sizes as options have them
+//! - `api`: requests to JetStream; `units`: parsing of durations and sizes
 //!
-//! # Where compatibility ends
-//! Nothing is asked interactively, and what `nats` shows as a table is JSON or a list of names. Object stores, benchmarks and the
-//! commands of the system account are absent.
+//! # Compatibility limits
+//! There are no interactive prompts, and JSON or a list of names replaces the tables of `nats`. Object stores,
+//! benchmarks and the system account's commands are not implemented.
 //!
-//! A backup is a folder with `backup.json` and `stream.tar.s2`. The first holds what the server answered to the request
-//! for a snapshot (its `config` and `state`; everything else in it is passed over), the second the server's own archive,
-//! byte for byte, so what one program wrote the other can send back. Tests and scenarios try this against real servers
-//! (2.9), never against the real command, which they do not have.
+//! A backup is a folder with `backup.json` and `stream.tar.s2`. The first holds the `config` and `state` of the
+//! server's snapshot response; other fields are ignored. The second is the server's own archive, byte for byte, so
+//! either program can restore the other's backups. Tests and scenarios check this against real servers (2.9), but not
+//! against the real command, which is not available to them.
 //!
-//! Not done: checking the archive on the server before it is sent (`jsck`), another window of chunks than the server's
-//! default, taking up a transfer that broke off, restoring under another name, into another cluster or with other tags,
-//! and archives within one file as the command made them before 2021. A restore sends `config` and `state` as they were
-//! saved, with `--replicas` and `--config` as the only changes. Neither program keeps a checksum: what was damaged on
-//! disk only the server may notice.
+//! Not implemented: checking the archive on the server before it is sent (`jsck`), a non-default chunk window, resuming
+//! an interrupted transfer, restoring under another name, into another cluster or with other tags, and the single-file
+//! archives that the command wrote before 2021. A restore sends `config` and `state` as saved, changed only by
+//! `--replicas` and `--config`. Neither program stores a checksum, so only the server can detect corruption on disk.
 
 mod api;
 mod consumer;
@@ -44,9 +43,8 @@ use serde_json::{Value, json};
 use crate::output;
 use api::{Api, refusal};
 
-/// For whoever asks for what is absent.
-pub(crate) const IS_A_PART: &str =
-    "on an embedded cluster `nats` has only a part of its commands and options; `--cluster kind` runs the real one";
+/// The hint for an unimplemented command or option.
+pub(crate) const SUBSET_HINT: &str = "on an embedded cluster `nats` supports only a subset of its commands and options; `--cluster kind` runs the real one";
 
 /// The two files of a backup.
 const META: &str = "backup.json";
@@ -57,7 +55,7 @@ const DATA: &str = "stream.tar.s2";
 pub struct NatsArgs {
     #[command(flatten)]
     connection: context::Connection,
-    /// The context that has what the options leave open; else NATS_CONTEXT, or the selected one.
+    /// The context that supplies unset options; defaults to NATS_CONTEXT, then to the selected context.
     #[arg(long, global = true)]
     context: Option<String>,
     /// Use no context.
@@ -101,17 +99,17 @@ enum Connected {
     /// The server.
     #[command(subcommand)]
     Server(ServerCommand),
-    /// Print the time of a round trip to the server.
+    /// Print the RTT to the server.
     Rtt,
 }
 
 #[derive(Subcommand)]
 enum AccountCommand {
-    /// Print what JetStream says of the account, as JSON.
+    /// Print the account's JetStream information, as JSON.
     Info,
     /// Save every stream into a folder of its own within `folder`.
     Backup { folder: PathBuf },
-    /// Make every stream that is saved within `folder`.
+    /// Restore every stream that is saved within `folder`.
     Restore { folder: PathBuf },
 }
 
@@ -124,7 +122,7 @@ enum ServerCommand {
     },
 }
 
-/// What `backup.json` holds.
+/// The contents of `backup.json`.
 #[derive(Serialize, Deserialize)]
 struct Meta {
     config: Value,
@@ -139,7 +137,9 @@ pub async fn run(args: NatsArgs) -> Result<()> {
     let contexts = context::Contexts::of_user();
     match args.command {
         Command::Context(command) => command.run(&contexts, args.connection),
-        Command::Absent(words) => bail!("there is no `nats {}`: {IS_A_PART}", words.first().map_or("", String::as_str)),
+        Command::Absent(words) => {
+            bail!("there is no `nats {}`: {SUBSET_HINT}", words.first().map_or("", String::as_str))
+        }
         Command::Connected(command) => {
             let connection = match args.no_context {
                 true => args.connection.or(context::Connection::of_environment()),
@@ -167,7 +167,7 @@ impl Connected {
             }
             Self::Rtt => {
                 let sent = Instant::now();
-                // The server answers that nobody listens.
+                // The server replies "no responders".
                 let _ = api.request(&api.client.new_inbox(), None, vec![]).await;
                 output::line(format!("{:?}", sent.elapsed()))
             }
@@ -186,7 +186,7 @@ impl AccountCommand {
             }
             Self::Restore { folder } => {
                 for folder in saved_streams(&folder)? {
-                    restore::make(&api.client, &restore::Request::of(folder), api.timeout).await?;
+                    restore::restore_stream(&api.client, &restore::Request::of(folder), api.timeout).await?;
                 }
             }
         }
@@ -210,7 +210,7 @@ fn saved_streams(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// A stream's configuration as the server wants it in a request.
+/// Parses a saved stream configuration into the type that the server expects.
 fn typed(config: &Value) -> Result<jetstream::stream::Config> {
-    serde_json::from_value(config.clone()).context("the saved configuration is not that of a stream")
+    serde_json::from_value(config.clone()).context("the saved configuration is not a valid stream configuration")
 }

@@ -1,4 +1,4 @@
-//! Making a stream from a saved one: the archive goes to the server in chunks, each answered before the next.
+//! Restores a stream from a backup. The archive is sent in chunks, each acknowledged before the next.
 
 use std::fs::File;
 use std::io::Read;
@@ -15,27 +15,27 @@ use crate::output;
 /// Bytes per chunk.
 const CHUNK: usize = 128 * 1024;
 
-/// What to restore, and how it shall differ from what was saved.
+/// The backup to restore, and overrides of its configuration.
 pub struct Request {
     pub folder: PathBuf,
-    /// The name it must have been saved under; the server restores under no other.
+    /// The expected name of the saved stream. The server cannot restore under another name.
     pub stream: Option<String>,
     pub replicas: Option<usize>,
     pub config: Option<PathBuf>,
 }
 
 impl Request {
-    /// As it was saved.
+    /// A request without overrides.
     pub fn of(folder: PathBuf) -> Self {
         Self { folder, stream: None, replicas: None, config: None }
     }
 }
 
-/// Makes the stream. It must not be there.
+/// Restores the stream, which must not exist.
 ///
 /// # Errors
-/// The folder holds no backup, the stream is there, or the server refuses or falls silent for `timeout`.
-pub async fn make(client: &Client, request: &Request, timeout: Duration) -> Result<()> {
+/// The folder holds no backup, the stream exists, or the server returns an error or does not respond within `timeout`.
+pub async fn restore_stream(client: &Client, request: &Request, timeout: Duration) -> Result<()> {
     let Meta { mut config, state } = read_meta(&request.folder)?;
     let name = config["name"].as_str().context("the saved configuration has no name")?.to_owned();
     if let Some(wanted) = &request.stream {
@@ -50,13 +50,13 @@ pub async fn make(client: &Client, request: &Request, timeout: Duration) -> Resu
     }
     typed(&config)?;
     let begin = json!({"config": config, "state": state}).to_string();
-    let answer = ask(client, &format!("$JS.API.STREAM.RESTORE.{name}"), begin.into(), timeout).await?;
+    let answer = request_checked(client, &format!("$JS.API.STREAM.RESTORE.{name}"), begin.into(), timeout).await?;
     let answer: Value = serde_json::from_slice(&answer).context("the server's answer is not JSON")?;
-    let deliver = answer["deliver_subject"].as_str().context("the server does not say where to send the archive")?;
+    let deliver = answer["deliver_subject"].as_str().context("the server's response has no `deliver_subject`")?;
     let bytes = send(client, deliver, &request.folder.join(DATA), timeout).await?;
-    // The last, empty chunk has the stream made, which takes longer than taking a chunk.
-    let made = ask(client, deliver, Vec::new(), timeout * 6).await?;
-    let made: Value = serde_json::from_slice(&made).context("the server does not say what it made")?;
+    // The final, empty chunk makes the server create the stream, which takes longer than storing a chunk.
+    let made = request_checked(client, deliver, Vec::new(), timeout * 6).await?;
+    let made: Value = serde_json::from_slice(&made).context("the server's final response is not JSON")?;
     let messages = &made["state"]["messages"];
     output::line(format_args!("restored stream {name}: {messages} messages from {bytes} bytes"))
 }
@@ -72,11 +72,13 @@ async fn send(client: &Client, deliver: &str, path: &Path, timeout: Duration) ->
             return Ok(bytes);
         }
         bytes += chunk.len();
-        ask(client, deliver, chunk, timeout).await.with_context(|| format!("the archive got {bytes} bytes far"))?;
+        request_checked(client, deliver, chunk, timeout)
+            .await
+            .with_context(|| format!("the upload failed at {bytes} bytes"))?;
     }
 }
 
-async fn ask(client: &Client, subject: &str, payload: Vec<u8>, timeout: Duration) -> Result<Vec<u8>> {
+async fn request_checked(client: &Client, subject: &str, payload: Vec<u8>, timeout: Duration) -> Result<Vec<u8>> {
     let request = async_nats::Request::new().payload(payload.into()).timeout(Some(timeout));
     let answer = client.send_request(subject.to_owned(), request).await.context("the server does not answer")?;
     match refusal(&answer.payload) {
@@ -87,7 +89,8 @@ async fn ask(client: &Client, subject: &str, payload: Vec<u8>, timeout: Duration
 
 fn read_meta(folder: &Path) -> Result<Meta> {
     let path = folder.join(META);
-    serde_json::from_value(read_json(&path)?).with_context(|| format!("{} is not that of a backup", path.display()))
+    serde_json::from_value(read_json(&path)?)
+        .with_context(|| format!("{} is not valid backup metadata", path.display()))
 }
 
 fn read_json(path: &Path) -> Result<Value> {

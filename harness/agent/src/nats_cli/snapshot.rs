@@ -16,31 +16,32 @@ use crate::output;
 /// Bytes per chunk; the server allows 1 KiB to 1 MiB.
 const CHUNK: usize = 128 * 1024;
 
-/// How an S2 stream begins.
+/// The magic bytes of an S2 stream.
 const MAGIC: &[u8] = b"\xff\x06\x00\x00S2sTwO";
 
-/// Saves a stream, with its consumers unless `no_consumers`, into `folder`, which is made.
+/// Saves a stream into `folder`, creating the folder. Includes consumers unless `no_consumers` is set.
 ///
 /// # Errors
-/// The server refuses, falls silent for `timeout`, or the files cannot be written.
+/// The server returns an error or does not respond within `timeout`, or the files cannot be written.
 pub async fn save(client: &Client, stream: &str, folder: &Path, no_consumers: bool, timeout: Duration) -> Result<()> {
-    std::fs::create_dir_all(folder).with_context(|| format!("{} could not be made", folder.display()))?;
+    std::fs::create_dir_all(folder).with_context(|| format!("{} could not be created", folder.display()))?;
     let inbox = client.new_inbox();
-    let chunks = client.subscribe(inbox.clone()).await.context("no chunks can be asked for")?;
+    let chunks = client.subscribe(inbox.clone()).await.context("subscribing to the snapshot's chunks failed")?;
     let request = json!({"deliver_subject": inbox, "no_consumers": no_consumers, "chunk_size": CHUNK});
     let subject = format!("$JS.API.STREAM.SNAPSHOT.{stream}");
     let asked = tokio::time::timeout(timeout, client.request(subject, request.to_string().into())).await;
     let answer = asked
         .with_context(|| format!("JetStream gave no answer about stream {stream} within {timeout:?}"))?
-        .with_context(|| format!("stream {stream} could not be asked for"))?;
+        .with_context(|| format!("the snapshot request for stream {stream} failed"))?;
     if let Some(reason) = refusal(&answer.payload) {
         bail!("stream {stream} cannot be saved: {reason}");
     }
-    let meta: Meta = serde_json::from_slice(&answer.payload).context("the server tells nothing of the stream")?;
+    let meta: Meta =
+        serde_json::from_slice(&answer.payload).context("the snapshot response lacks the stream's config or state")?;
     let bytes = receive(client, chunks, &folder.join(DATA), timeout).await?;
     let path = folder.join(META);
     let text = serde_json::to_vec_pretty(&meta).context("not JSON")?;
-    // Last, so that a folder with it is whole.
+    // Written last, so that its presence means that the backup is complete.
     std::fs::write(&path, text).with_context(|| format!("{} could not be written", path.display()))?;
     let messages = &meta.state["messages"];
     output::line(format_args!("saved stream {stream}: {messages} messages, {bytes} bytes compressed"))
@@ -53,16 +54,19 @@ async fn receive(client: &Client, mut chunks: Subscriber, path: &Path, timeout: 
     loop {
         let next = tokio::time::timeout(timeout, chunks.next()).await;
         let chunk = next
-            .with_context(|| format!("the server fell silent for {timeout:?} after {bytes} bytes"))?
-            .context("the connection ended within the snapshot")?;
+            .with_context(|| format!("the server sent nothing for {timeout:?} after {bytes} bytes"))?
+            .context("the connection closed during the snapshot")?;
         if let Some(status) = chunk.status.filter(|status| status.as_u16() >= 400) {
-            bail!("the server broke off after {bytes} bytes: {status} {}", chunk.description.unwrap_or_default());
+            bail!(
+                "the server aborted the snapshot after {bytes} bytes: {status} {}",
+                chunk.description.unwrap_or_default()
+            );
         }
         if chunk.payload.is_empty() {
             break;
         }
         if bytes == 0 {
-            ensure!(chunk.payload.starts_with(MAGIC), "what the server sends is no S2 archive");
+            ensure!(chunk.payload.starts_with(MAGIC), "the snapshot is not an S2 archive");
         }
         file.write_all(&chunk.payload).with_context(unwritable)?;
         bytes += chunk.payload.len();

@@ -12,7 +12,7 @@ use crate::output;
 
 #[derive(Subcommand)]
 pub(super) enum StreamCommand {
-    /// Make a stream.
+    /// Create a stream.
     #[command(alias = "create")]
     Add(Settings),
     /// Change a stream.
@@ -27,14 +27,14 @@ pub(super) enum StreamCommand {
         #[arg(long)]
         no_consumers: bool,
     },
-    /// Make a stream from a folder: `restore FOLDER` or `restore STREAM FOLDER`.
+    /// Restore a stream from a folder: `restore FOLDER` or `restore STREAM FOLDER`.
     Restore {
         #[arg(required = true, num_args = 1..=2)]
         what: Vec<String>,
-        /// Another number of replicas than it had.
+        /// Override the number of replicas.
         #[arg(long)]
         replicas: Option<usize>,
-        /// Another configuration than it had, as a JSON file.
+        /// Override the configuration with this JSON file.
         #[arg(long)]
         config: Option<PathBuf>,
     },
@@ -44,7 +44,7 @@ pub(super) enum StreamCommand {
         /// As JSON.
         #[arg(short, long)]
         json: bool,
-        /// Names alone, as without it.
+        /// Print only names (the default).
         #[arg(short, long)]
         names: bool,
     },
@@ -52,7 +52,7 @@ pub(super) enum StreamCommand {
     #[command(alias = "state")]
     Info {
         stream: String,
-        /// As JSON, as without it.
+        /// Print JSON (the default).
         #[arg(short, long)]
         json: bool,
     },
@@ -68,16 +68,16 @@ pub(super) enum StreamCommand {
 #[derive(Args)]
 pub(super) struct Removal {
     pub name: String,
-    /// Without it, nothing is removed: nobody is asked here.
+    /// Required, since there is no confirmation prompt.
     #[arg(short, long)]
     pub force: bool,
 }
 
-/// What is not given stays as it is, or has the server's default.
+/// Unset options keep their current value, or take the server's default.
 #[derive(Args)]
 #[command(allow_negative_numbers = true)]
 pub(super) struct Settings {
-    /// Else the one in `--config`.
+    /// Defaults to the name in `--config`.
     name: Option<String>,
     /// A JSON file with the configuration.
     #[arg(long)]
@@ -116,7 +116,7 @@ pub(super) struct Settings {
     deny_delete: bool,
     #[arg(long)]
     deny_purge: bool,
-    /// These only keep the real command from asking.
+    /// Ignored: these only suppress the real command's prompts.
     #[arg(
         long = "defaults",
         short = 'f',
@@ -127,7 +127,7 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    /// The configuration that these settings make of `base`.
+    /// Applies these settings on top of `base`.
     fn over(&self, base: Value) -> Result<Value> {
         let retention = self.retention.as_deref().map(|it| if it.starts_with("work") { "workqueue" } else { it });
         let options = json!({
@@ -145,7 +145,7 @@ impl Settings {
     fn name(&self) -> Result<String> {
         match self.over(json!({}))?["name"].as_str() {
             Some(name) => Ok(name.to_owned()),
-            None => bail!("say what the stream is called"),
+            None => bail!("a stream name is required"),
         }
     }
 }
@@ -170,10 +170,10 @@ impl StreamCommand {
                 let (stream, folder) = match &what[..] {
                     [stream, folder] => (Some(stream.clone()), folder),
                     [folder] => (None, folder),
-                    _ => bail!("say which folder to restore from"),
+                    _ => bail!("a folder to restore from is required"),
                 };
                 let request = restore::Request { stream, replicas, config, ..restore::Request::of(folder.into()) };
-                restore::make(&api.client, &request, api.timeout).await
+                restore::restore_stream(&api.client, &request, api.timeout).await
             }
             Self::Ls { json, names: _ } => print_names(&api.names("STREAM.NAMES", "streams").await?, json),
             Self::Info { stream, json: _ } => output::json(&info(&stream).await?),

@@ -1,11 +1,11 @@
-//! Durations and sizes as options of `nats` have them.
+//! Parses durations and sizes in the formats of `nats` options.
 
 use std::time::Duration;
 
-/// Such as `500ms`, `1h30m` or `7d`. A number alone counts seconds.
+/// Parses a duration such as `500ms`, `1h30m` or `7d`. A bare number means seconds.
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
     const DAY: f64 = 86_400.0;
-    let invalid = || format!("{text:?} is no duration such as 5s, 1h30m or 7d");
+    let invalid = || format!("{text:?} is not a duration such as 5s, 1h30m or 7d");
     let (mut rest, mut seconds) = (text, 0.0);
     loop {
         let (number, after) = rest.split_at(rest.find(char::is_alphabetic).unwrap_or(rest.len()));
@@ -29,19 +29,19 @@ pub(super) fn duration(text: &str) -> Result<Duration, String> {
     }
 }
 
-/// A duration as JetStream takes it. `-1` is 0, which means no limit there.
+/// Parses a duration into nanoseconds for JetStream. `-1` becomes 0, which means no limit.
 pub(super) fn nanoseconds(text: &str) -> Result<u64, String> {
     let duration = if text.trim_end_matches('s') == "-1" { Duration::ZERO } else { duration(text)? };
     u64::try_from(duration.as_nanos()).map_err(|_| format!("{text:?} is too long"))
 }
 
-/// Such as `512`, `10MB` or `1GiB`, in powers of 1024; `-1` means no limit.
+/// Parses a size such as `512`, `10MB` or `1GiB`, in powers of 1024. `-1` means no limit.
 pub(super) fn bytes(text: &str) -> Result<i64, String> {
     let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let unit = unit.to_lowercase();
     let power = ["", "k", "m", "g", "t"].iter().zip(0..).find(|(it, _)| **it == unit.trim_end_matches(['b', 'i']));
     let size = number.parse::<i64>().ok().zip(power).and_then(|(it, (_, power))| it.checked_mul(1024_i64.pow(power)));
-    size.ok_or_else(|| format!("{text:?} is no size such as 512, 10MB or 1GiB"))
+    size.ok_or_else(|| format!("{text:?} is not a size such as 512, 10MB or 1GiB"))
 }
 
 #[cfg(test)]

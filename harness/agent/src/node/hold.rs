@@ -1,6 +1,6 @@
-//! Containers that are kept down: their processes are killed, and what is started in their place stands still until it
-//! may go on. So nobody waits longer than the hold for its end: a kubelet whose containers die again and again lets them
-//! wait for up to five minutes before it starts them once more.
+//! Holds containers down: their processes are killed, and the restarted ones are stopped with SIGSTOP until release.
+//! Killing them repeatedly would outlast the hold, since the kubelet's CrashLoopBackOff delays restarts by up to five
+//! minutes.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,12 +15,13 @@ use nix::unistd::Pid;
 use super::processes::{self, Newcomers, Process};
 
 pub struct Holds {
-    /// For how long what was started in the place of each may have run before it stood still; `None` before it was.
+    /// For each held container, the longest time its replacement may have run before it was stopped. `None` until it is
+    /// restarted.
     held: BTreeMap<Container, Option<Duration>>,
     newcomers: Newcomers,
-    /// When newcomers were looked for.
+    /// Time of the last scan for new processes.
     looked: Instant,
-    /// Where the held containers are written down.
+    /// The file that persists the list of held containers.
     file: PathBuf,
 }
 
@@ -29,16 +30,16 @@ impl Holds {
         Self { held: BTreeMap::new(), newcomers: Newcomers::default(), looked: Instant::now(), file }
     }
 
-    /// Holds what is written down, so that it can be released.
-    pub fn take_up(&mut self, proc: &Path) {
+    /// Loads the persisted holds, so that they can be released.
+    pub fn load_persisted(&mut self, proc: &Path) {
         let written =
             std::fs::read(&self.file).ok().and_then(|text| serde_json::from_slice::<Vec<Container>>(&text).ok());
         self.held.extend(written.into_iter().flatten().map(|container| (container, None)));
-        self.still(proc);
+        self.stop_new_processes(proc);
     }
 
     /// # Errors
-    /// No process of the container is here, or one cannot be killed.
+    /// The container has no process on this node, or a process cannot be killed.
     pub fn hold(&mut self, proc: &Path, container: Container) -> Result<()> {
         if self.held.contains_key(&container) {
             return Ok(());
@@ -49,7 +50,7 @@ impl Holds {
             bail!("no process of container {} of pod {} is on this node", container.container, container.pod);
         }
         self.held.insert(container, None);
-        self.write_down()?;
+        self.persist()?;
         self.looked = Instant::now();
         for victim in victims {
             signal(&victim, Signal::SIGKILL)?;
@@ -57,63 +58,69 @@ impl Holds {
         Ok(())
     }
 
-    /// Lets nothing go on that was started in a held container.
-    pub fn still(&mut self, proc: &Path) {
+    /// Sends SIGSTOP to new processes in held containers.
+    pub fn stop_new_processes(&mut self, proc: &Path) {
         if self.held.is_empty() {
             return;
         }
-        // It did not run yet when it was last looked for.
+        // A new process cannot have started before the previous scan.
         let before = std::mem::replace(&mut self.looked, Instant::now());
         let found = self.newcomers.look(proc);
         for process in found.into_iter().filter(|process| !process.is_still() && !process.is_dead()) {
             let Some(ran) = self.held.get_mut(&process.container) else { continue };
             if let Err(error) = signal(&process, Signal::SIGSTOP) {
-                tracing::error!(error = format!("{error:#}"), "a held container goes on");
+                tracing::error!(error = format!("{error:#}"), "a held container could not be stopped");
             }
             let at_most = before.elapsed();
-            // Others are commands for the container, such as probes, which find nobody who answers.
+            // Other processes are exec commands, such as probes, which cannot reach the stopped program.
             if ran.is_none() || processes::is_first_of_its_container(proc, process.pid) {
                 *ran = (*ran).max(Some(at_most));
             }
-            tracing::info!(pid = process.pid, container = process.container.container, ?at_most, "made to stand still");
+            tracing::info!(
+                pid = process.pid,
+                container = process.container.container,
+                ?at_most,
+                "stopped with SIGSTOP"
+            );
         }
     }
 
-    /// For how long its successor may have run while it was held; `None` where it was not.
+    /// Releases a container. Returns how long its replacement may have run during the hold, or `None` if it was not
+    /// held.
     ///
     /// # Errors
-    /// A process cannot be told to go on; the container stays held.
+    /// SIGCONT cannot be sent to a process. The container stays held.
     pub fn release(&mut self, proc: &Path, container: &Container) -> Result<Option<Duration>> {
-        // Whatever was started and not found until now has run all the time since newcomers were looked for.
-        self.still(proc);
+        // A process that is first found now may have run since the last scan.
+        self.stop_new_processes(proc);
         let Some(ran) = self.held.get(container).copied() else { return Ok(None) };
         of(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;
         self.held.remove(container);
         if self.held.is_empty() {
             self.newcomers = Newcomers::default();
         }
-        self.write_down().map(|()| Some(ran.unwrap_or_default()))
+        self.persist().map(|()| Some(ran.unwrap_or_default()))
     }
 
-    /// How many were held.
+    /// Releases all containers and returns how many were held.
     pub fn release_all(&mut self, proc: &Path) -> usize {
         let held: Vec<Container> = self.held.keys().cloned().collect();
         for container in &held {
             if let Err(error) = self.release(proc, container) {
-                tracing::error!(error = format!("{error:#}"), "a container may stand still");
+                tracing::error!(error = format!("{error:#}"), "a container may still be stopped");
             }
         }
         held.len()
     }
 
-    fn write_down(&self) -> Result<()> {
-        let text =
-            serde_json::to_vec(&self.held.keys().collect::<Vec<_>>()).context("cannot write down what is held")?;
+    fn persist(&self) -> Result<()> {
+        let text = serde_json::to_vec(&self.held.keys().collect::<Vec<_>>())
+            .context("cannot serialize the held containers")?;
         std::fs::write(&self.file, text).with_context(|| format!("cannot write {}", self.file.display()))
     }
 }
 
-/// What the processes of a container do.
+/// Counts a container's running and stopped processes.
 pub fn processes(proc: &Path, container: &Container) -> Answer {
     let (still, running): (Vec<Process>, Vec<Process>) = of(proc, container).into_iter().partition(Process::is_still);
     Answer::Processes { running: running.len(), still: still.len() }
@@ -124,7 +131,7 @@ fn of(proc: &Path, container: &Container) -> Vec<Process> {
     all.filter(|process| process.container == *container && !process.is_dead()).collect()
 }
 
-/// One that is gone needs no signal.
+/// Sends a signal. A process that has already exited is not an error.
 fn signal(process: &Process, signal: Signal) -> Result<()> {
     match kill(Pid::from_raw(process.pid), signal) {
         Ok(()) | Err(Errno::ESRCH) => Ok(()),

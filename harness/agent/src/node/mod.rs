@@ -1,11 +1,11 @@
-//! `agent node`: powers over the pods of one node that the Kubernetes API does not give, for whoever renews the lease.
+//! `agent node`: the node agent. Performs operations on one node's pods that the Kubernetes API does not offer, under a
+//! lease.
 //!
-//! - [`processes`]: which processes are whose; [`hold`]: containers that are kept down
-//! - [`traffic`]: faults in the networks of pods; [`netns`]: the way into those networks
+//! - [`processes`]: maps processes to containers; [`hold`]: holds containers down
+//! - [`traffic`]: network faults in pods; [`netns`]: enters their network namespaces
 //!
-//! It needs to see the node's processes and to signal them, so that it runs privileged. When nobody has asked for
-//! anything for the length of its lease, or when it is told to end, everything is undone; what an instance that died has
-//! left is undone by the next before it answers anybody.
+//! It runs privileged, since it must see and signal the node's processes. All faults are healed when no request arrives
+//! within the lease, or on SIGTERM. If an instance dies, the next one heals its faults before serving requests.
 
 mod hold;
 mod netns;
@@ -27,15 +27,14 @@ use crate::lifecycle;
 use hold::Holds;
 use traffic::Faults;
 
-/// Between two looks for processes that were started in a container that is held: shorter than a program takes to
-/// begin its work.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// Interval between scans for new processes in held containers: shorter than a program's startup time.
+const SCAN_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Subcommand)]
 pub enum NodeCommand {
-    /// Serve until told to end.
+    /// Serve until SIGTERM.
     Serve(ServeArgs),
-    /// Ask the agent of this node something; print its answer.
+    /// Send a request to this node's agent and print the response.
     Ask {
         /// The request, as JSON.
         request: String,
@@ -48,16 +47,16 @@ pub enum NodeCommand {
 pub struct ServeArgs {
     #[arg(long, default_value = SOCKET)]
     socket: PathBuf,
-    /// What must survive a restart of this program is written here.
+    /// File for state that must survive a restart of this program.
     #[arg(long, default_value = "/run/gauntlet/held.json")]
     held: PathBuf,
-    /// Everything is undone when nobody asks for anything for this many seconds.
+    /// Heal all faults after this many seconds without a request.
     #[arg(long, default_value_t = 30)]
     lease_seconds: u64,
-    /// The run that asks: what is left by its own agents only is undone at the start.
+    /// The run's id. At startup, only faults left by this run's agents are healed.
     #[arg(long)]
     run: String,
-    /// Where the node's processes are seen.
+    /// Path of the node's procfs.
     #[arg(long, default_value = "/proc")]
     proc: PathBuf,
 }
@@ -71,7 +70,7 @@ impl NodeCommand {
 }
 
 /// # Errors
-/// The agent cannot serve, or cannot be asked.
+/// The agent cannot serve, or the request cannot be sent.
 pub async fn run(command: NodeCommand) -> Result<()> {
     match command {
         NodeCommand::Serve(args) => serve(args).await,
@@ -82,11 +81,11 @@ pub async fn run(command: NodeCommand) -> Result<()> {
 async fn ask(socket: &Path, request: &str) -> Result<()> {
     let stream = UnixStream::connect(socket).await;
     let mut stream = stream.with_context(|| format!("no agent serves on {}", socket.display()))?;
-    stream.write_all(format!("{request}\n").as_bytes()).await.context("the agent does not listen")?;
+    stream.write_all(format!("{request}\n").as_bytes()).await.context("the request could not be sent to the agent")?;
     let mut answer = String::new();
     BufReader::new(stream).read_line(&mut answer).await.context("the agent does not answer")?;
     if answer.is_empty() {
-        bail!("the agent ended before it answered");
+        bail!("the agent closed the connection before it answered");
     }
     print!("{answer}");
     Ok(())
@@ -95,12 +94,12 @@ async fn ask(socket: &Path, request: &str) -> Result<()> {
 async fn serve(args: ServeArgs) -> Result<()> {
     let shutdown = lifecycle::shutdown_on_signal()?;
     let node = Arc::new(Node::new(&args)?);
-    node.undo_what_was_left();
-    // One that died has left its socket.
+    node.heal_leftovers();
+    // Remove a stale socket left by a crashed instance.
     let _ = std::fs::remove_file(&args.socket);
     let listener = UnixListener::bind(&args.socket);
     let listener = listener.with_context(|| format!("cannot listen on {}", args.socket.display()))?;
-    let mut look = tokio::time::interval(LOOK_EVERY);
+    let mut look = tokio::time::interval(SCAN_INTERVAL);
     look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     tracing::info!(lease = args.lease_seconds, "serving");
     loop {
@@ -108,29 +107,29 @@ async fn serve(args: ServeArgs) -> Result<()> {
             () = shutdown.cancelled() => break,
             _ = look.tick() => node.look(),
             accepted = listener.accept() => {
-                let (stream, _) = accepted.context("cannot be asked any more")?;
+                let (stream, _) = accepted.context("cannot accept connections")?;
                 let node = node.clone();
                 tokio::spawn(async move {
                     if let Err(error) = node.answer(stream).await {
-                        tracing::warn!(error = format!("{error:#}"), "an answer was not given");
+                        tracing::warn!(error = format!("{error:#}"), "a request was not answered");
                     }
                 });
             }
         }
     }
-    node.undo("told to end");
+    node.heal_all("terminated");
     let _ = std::fs::remove_file(&args.socket);
     Ok(())
 }
 
-/// What is in effect on this node.
+/// The faults in effect on this node, and the lease.
 struct Node {
     proc: PathBuf,
     holds: Mutex<Holds>,
     faults: Mutex<Faults>,
     lease: Duration,
     /// When the lease was last renewed.
-    heard: Mutex<Instant>,
+    renewed_at: Mutex<Instant>,
 }
 
 impl Node {
@@ -144,33 +143,33 @@ impl Node {
             holds: Mutex::new(Holds::new(args.held.clone())),
             faults: Mutex::new(Faults::of(&args.run)?),
             lease: Duration::from_secs(args.lease_seconds),
-            heard: Mutex::new(Instant::now()),
+            renewed_at: Mutex::new(Instant::now()),
         })
     }
 
-    /// Of an instance that died.
-    fn undo_what_was_left(&self) {
-        lock(&self.holds).take_up(&self.proc);
+    /// Heals faults left by an instance that died.
+    fn heal_leftovers(&self) {
+        lock(&self.holds).load_persisted(&self.proc);
         let left = lock(&self.faults).remove_left(&self.proc);
         if let Err(error) = left {
-            tracing::warn!(error = format!("{error:#}"), "faults of the traffic may be left");
+            tracing::warn!(error = format!("{error:#}"), "network faults may still be in effect");
         }
-        self.undo("left by an instance that died");
+        self.heal_all("left by an instance that died");
     }
 
     fn look(&self) {
-        lock(&self.holds).still(&self.proc);
-        if lock(&self.heard).elapsed() > self.lease {
-            self.undo("the lease has run out");
-            *lock(&self.heard) = Instant::now();
+        lock(&self.holds).stop_new_processes(&self.proc);
+        if lock(&self.renewed_at).elapsed() > self.lease {
+            self.heal_all("the lease has expired");
+            *lock(&self.renewed_at) = Instant::now();
         }
     }
 
-    fn undo(&self, why: &str) {
+    fn heal_all(&self, why: &str) {
         let released = lock(&self.holds).release_all(&self.proc);
         let removed = lock(&self.faults).remove_all();
         if released + removed > 0 {
-            tracing::info!(why, released, removed, "everything is undone");
+            tracing::info!(why, released, removed, "all faults are healed");
         }
     }
 
@@ -179,19 +178,21 @@ impl Node {
         let mut line = String::new();
         BufReader::new(reader).read_line(&mut line).await.context("the request could not be read")?;
         let answer = match serde_json::from_str::<Request>(&line) {
-            Err(error) => Answer::Failed(format!("the request cannot be understood: {error}")),
+            Err(error) => Answer::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
-                *lock(&self.heard) = Instant::now();
-                // Signals, namespaces and nft block, and connections are waited for.
-                let done = tokio::task::spawn_blocking(move || self.does(request)).await.context("it broke")?;
+                *lock(&self.renewed_at) = Instant::now();
+                // Signals, namespaces, nft and connection attempts all block.
+                let done = tokio::task::spawn_blocking(move || self.handle(request))
+                    .await
+                    .context("the request handler panicked")?;
                 done.unwrap_or_else(|error| Answer::Failed(format!("{error:#}")))
             }
         };
         let answer = serde_json::to_string(&answer).context("the answer cannot be written")?;
-        writer.write_all(format!("{answer}\n").as_bytes()).await.context("the asker is gone")
+        writer.write_all(format!("{answer}\n").as_bytes()).await.context("the client has disconnected")
     }
 
-    fn does(&self, request: Request) -> Result<Answer> {
+    fn handle(&self, request: Request) -> Result<Answer> {
         match request {
             Request::Renew => {}
             Request::Hold(container) => lock(&self.holds).hold(&self.proc, container)?,
@@ -201,11 +202,12 @@ impl Node {
             }
             Request::Look(container) => return Ok(hold::processes(&self.proc, &container)),
             Request::Disturb { id, rules } => lock(&self.faults).put(&self.proc, &id, rules)?,
-            Request::Restore { id } => return lock(&self.faults).remove(&id).map(undone),
+            Request::Restore { id } => return lock(&self.faults).remove(&id).map(heal_answer),
             Request::Count { id } => return lock(&self.faults).count(&id),
             Request::Network => return netns::rules_and_routes(&self.proc).map(Answer::Text),
             Request::Dial { pod, address, within_ms } => {
-                let to: SocketAddr = address.parse().with_context(|| format!("{address} is no address with a port"))?;
+                let to: SocketAddr =
+                    address.parse().with_context(|| format!("{address} is not an address with a port"))?;
                 let network = netns::of_pod(&self.proc, &pod)?;
                 return network.dial(to, Duration::from_millis(within_ms)).map(Answer::Dialled);
             }
@@ -218,11 +220,11 @@ fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn undone(was_in_effect: bool) -> Answer {
+fn heal_answer(was_in_effect: bool) -> Answer {
     if was_in_effect { Answer::Done } else { Answer::NotInEffect }
 }
 
-/// What a thread that broke has left is as good as any: undoing goes by what is seen on the node.
+/// Ignores lock poisoning: healing relies on the node's observed state.
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! The network namespaces of pods, and what is done within them.
+//! Runs operations inside pods' network namespaces.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,18 +16,18 @@ use nix::sched::{CloneFlags, setns};
 
 use super::processes;
 
-/// A pod's network, there as long as this is held, whatever becomes of the pod.
+/// A handle to a pod's network namespace. It keeps the namespace alive even after the pod is deleted.
 #[derive(Clone)]
 pub struct Network(Arc<File>);
 
-/// The network of a pod, by the processes of its containers.
+/// Finds a pod's network namespace through its containers' processes.
 ///
 /// # Errors
-/// None of them is on this node.
+/// The pod has no process on this node.
 pub fn of_pod(proc: &Path, pod: &str) -> Result<Network> {
     let all = processes::all(proc);
     let mut own = all.iter().filter(|process| process.container.pod == pod && !process.is_dead());
-    // One that dies while it is looked at leaves the way to the next.
+    // If a process exits meanwhile, try the next one.
     let opened = own.find_map(|process| open(proc, process.pid).ok());
     opened.map(|file| Network(Arc::new(file))).ok_or_else(|| anyhow!("no process of pod {pod} is on this node"))
 }
@@ -42,9 +42,9 @@ pub fn all(proc: &Path) -> Vec<Network> {
 /// The rules and routes of the node's own network.
 ///
 /// # Errors
-/// It cannot be looked into.
+/// The namespace cannot be opened, or `nft` fails.
 pub fn rules_and_routes(proc: &Path) -> Result<String> {
-    // The first of the node's processes is in it.
+    // PID 1 is in the node's network namespace.
     let network = open(proc, 1).context("the node's network cannot be opened")?;
     let rules = Network(Arc::new(network)).nft(&["list", "ruleset"], "")?;
     let routes = ["route", "ipv6_route"].map(|table| {
@@ -62,7 +62,7 @@ impl Network {
     /// Runs `nft` with this text, and returns what it prints.
     ///
     /// # Errors
-    /// What `nft` says.
+    /// `nft` cannot be run, or fails.
     pub fn nft(&self, arguments: &[&str], text: &str) -> Result<String> {
         let mut command = Command::new("nft");
         command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -70,11 +70,11 @@ impl Network {
         self.within(move || {
             let mut child = command.spawn().context("`nft` cannot be started")?;
             if let Some(mut input) = child.stdin.take() {
-                input.write_all(text.as_bytes()).context("`nft` does not listen")?;
+                input.write_all(text.as_bytes()).context("writing to the stdin of `nft` failed")?;
             }
-            let output = child.wait_with_output().context("`nft` did not end")?;
+            let output = child.wait_with_output().context("waiting for `nft` failed")?;
             if !output.status.success() {
-                bail!("`nft` says: {}", String::from_utf8_lossy(&output.stderr).trim());
+                bail!("`nft` failed: {}", String::from_utf8_lossy(&output.stderr).trim());
             }
             Ok(String::from_utf8_lossy(&output.stdout).into_owned())
         })
@@ -83,26 +83,26 @@ impl Network {
     /// Tries a connection.
     ///
     /// # Errors
-    /// It could not be tried.
+    /// The attempt failed for a reason other than a refusal or a timeout.
     pub fn dial(&self, to: SocketAddr, within: Duration) -> Result<Dialled> {
         self.within(move || match TcpStream::connect_timeout(&to, within) {
             Ok(_) => Ok(Dialled::Open),
             Err(error) => match error.kind() {
                 ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Ok(Dialled::Refused),
-                // A host that is gone is not answered for either.
+                // An unreachable host counts as a timeout: it does not respond either.
                 ErrorKind::TimedOut | ErrorKind::WouldBlock | ErrorKind::HostUnreachable => Ok(Dialled::Timeout),
-                _ => Err(error).with_context(|| format!("{to} could not be tried")),
+                _ => Err(error).with_context(|| format!("connecting to {to} failed")),
             },
         })
     }
 
-    /// On a thread of its own, which belongs to the namespace and passes it on to what it starts.
+    /// Runs `work` on a new thread that enters the namespace. Child processes inherit it.
     fn within<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
         let namespace = self.0.clone();
         let entered = std::thread::spawn(move || {
             setns(&*namespace, CloneFlags::CLONE_NEWNET).context("the pod's network cannot be entered")?;
             work()
         });
-        entered.join().map_err(|_| anyhow!("what was done in the pod's network broke"))?
+        entered.join().map_err(|_| anyhow!("the thread in the pod's network namespace panicked"))?
     }
 }

@@ -1,7 +1,7 @@
-//! Which processes of a node belong to which container.
+//! Maps a node's processes to containers.
 //!
-//! Container runtimes name their cgroups as they like. The kubelet mounts a termination log into every container, from
-//! `…/pods/UID/containers/NAME/…`, whatever the runtime; a process shows that in its `mountinfo`.
+//! Cgroup names depend on the container runtime. With every runtime, the kubelet mounts a termination log into each
+//! container from `…/pods/UID/containers/NAME/…`, which shows in a process's `mountinfo`.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -15,8 +15,8 @@ use nix::sys::signal::Signal;
 pub struct Process {
     pub pid: i32,
     pub container: Container,
-    /// As in `/proc/PID/stat`: `T` stands still, `Z` is dead. One that cannot stop before a child of its own goes on, since it
-    /// waits for it after a `vfork`, does as little and has `T`, too.
+    /// The state from `/proc/PID/stat`: `T` is stopped, `Z` is a zombie. A process with a pending SIGSTOP that waits
+    /// for a child after `vfork` is also reported as `T`, since it cannot run either.
     pub state: char,
 }
 
@@ -32,32 +32,31 @@ impl Process {
 
 /// All processes of containers.
 pub fn all(proc: &Path) -> Vec<Process> {
-    let whose = pids(proc).filter_map(|pid| whose(proc, pid));
-    let of_container = |whose| if let Whose::Container(process) = whose { Some(process) } else { None };
-    whose.filter_map(of_container).collect()
+    let owner = pids(proc).filter_map(|pid| owner(proc, pid));
+    let of_container = |owner| if let Owner::Container(process) = owner { Some(process) } else { None };
+    owner.filter_map(of_container).collect()
 }
 
-/// How long a process may take from its first instruction into its container.
-const GROWS_UP_WITHIN: Duration = Duration::from_secs(10);
+/// How long a new process may take to enter its container.
+const ENTERS_CONTAINER_WITHIN: Duration = Duration::from_secs(10);
 
-/// Finds processes of containers as soon as they run a program, at little cost: nobody is looked at again whose place is
-/// known. On a node with many processes and mounts a look at all of them takes longer than a program takes to begin its
-/// work.
+/// Finds new container processes cheaply, by never inspecting a process again once it is classified. On a node with
+/// many processes and mounts, a full scan takes longer than a program's startup.
 #[derive(Default)]
 pub struct Newcomers {
-    /// When each of those that are there was first seen; `None` for whose place is known.
+    /// When each existing process was first seen. `None` once it is classified.
     first_seen: HashMap<i32, Option<Instant>>,
 }
 
 impl Newcomers {
-    /// Whoever is there and was not yet seen is no newcomer.
+    /// Marks all existing processes that were not seen yet as known.
     pub fn know(&mut self, proc: &Path) {
         for pid in pids(proc) {
             self.first_seen.entry(pid).or_insert(None);
         }
     }
 
-    /// The processes of containers that were not there before, each once.
+    /// Returns new container processes, each only once.
     pub fn look(&mut self, proc: &Path) -> Vec<Process> {
         let now = Instant::now();
         let before = std::mem::take(&mut self.first_seen);
@@ -67,14 +66,14 @@ impl Newcomers {
                 self.first_seen.insert(pid, None);
                 continue;
             };
-            let still_young = match whose(proc, pid) {
+            let still_young = match owner(proc, pid) {
                 None => continue,
-                Some(Whose::Container(process)) => {
+                Some(Owner::Container(process)) => {
                     found.push(process);
                     None
                 }
-                Some(Whose::Runtime) => Some(now),
-                Some(Whose::Node) => (now.duration_since(seen) < GROWS_UP_WITHIN).then_some(seen),
+                Some(Owner::Runtime) => Some(now),
+                Some(Owner::Node) => (now.duration_since(seen) < ENTERS_CONTAINER_WITHIN).then_some(seen),
             };
             self.first_seen.insert(pid, still_young);
         }
@@ -87,25 +86,25 @@ fn pids(proc: &Path) -> impl Iterator<Item = i32> + use<> {
     entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }
 
-/// Whose a process is.
-enum Whose {
+/// The owner of a process.
+enum Owner {
     Container(Process),
-    /// It prepares a container, and will become a process of it or end.
+    /// The runtime's setup process, which becomes a container process or exits.
     Runtime,
     Node,
 }
 
-/// `None` for one that is gone.
-fn whose(proc: &Path, pid: i32) -> Option<Whose> {
+/// `None` if the process has exited.
+fn owner(proc: &Path, pid: i32) -> Option<Owner> {
     let folder = proc.join(pid.to_string());
     let (name, state) = name_and_state(&std::fs::read_to_string(folder.join("stat")).ok()?)?;
     if is_runtime(&name) {
-        return Some(Whose::Runtime);
+        return Some(Owner::Runtime);
     }
     let waits_to_stop = || std::fs::read_to_string(folder.join("status")).is_ok_and(|status| has_pending_stop(&status));
     let state = if state == 'D' && waits_to_stop() { 'T' } else { state };
     let container = container_of(&std::fs::read_to_string(folder.join("mountinfo")).ok()?);
-    Some(container.map_or(Whose::Node, |container| Whose::Container(Process { pid, container, state })))
+    Some(container.map_or(Owner::Node, |container| Owner::Container(Process { pid, container, state })))
 }
 
 /// Whether SIGSTOP was sent and has not yet reached the process. `ShdPnd:` is a mask with a bit for each signal, from 1.
@@ -120,13 +119,13 @@ pub fn is_first_of_its_container(proc: &Path, pid: i32) -> bool {
     status.is_ok_and(|status| is_first_in_its_namespace(&status))
 }
 
-/// `NSpid:` lists a process's numbers, that in the innermost namespace last.
+/// `NSpid:` lists a process's PIDs, with the innermost namespace last.
 fn is_first_in_its_namespace(status: &str) -> bool {
     let numbers = status.lines().find_map(|line| line.strip_prefix("NSpid:"));
     numbers.is_some_and(|numbers| numbers.split_whitespace().next_back() == Some("1"))
 }
 
-/// A runtime that prepares a container is already within it; one that is stopped there is never done.
+/// A runtime's setup process is already inside the container. Stopping it would block the container's start.
 fn is_runtime(name: &str) -> bool {
     ["runc", "crun", "youki"].iter().any(|runtime| name.starts_with(runtime))
 }
@@ -164,7 +163,7 @@ mod tests {
         let expected = Some(Container { pod: "uid-1".into(), container: "redis".into() });
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
         assert_eq!(of("/docker/volumes/v/_data/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
-        // Of the kubelet, which has the pods' folders mounted; of volumes; of other folders.
+        // The kubelet's own mount of the pod folders, a volume, and other folders.
         assert_eq!(of("/var/lib/kubelet/pods"), None);
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/volumes/kubernetes.io~empty-dir/data"), None);
         assert_eq!(of("/pods/uid-1/containers/redis"), None);
@@ -192,7 +191,7 @@ mod tests {
         shows(2, "containerd-shim", "/");
         shows(3, "runc:[2:INIT]", redis);
         assert_eq!(seen(&mut newcomers), none, "none runs its program yet");
-        // Another container is held: who is a newcomer is one still.
+        // Holding another container must not mark pending processes as known.
         newcomers.know(proc.path());
         shows(2, "sh", redis);
         shows(3, "redis-server", redis);
@@ -204,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_process_of_a_container_is_number_one_within() {
+    fn first_process_has_pid_1_in_its_namespace() {
         for (status, is_first) in [
             ("Name:\tredis-server\nNSpid:\t10732\t1\nState:\tT (stopped)\n", true),
             ("Name:\tsh\nNSpid:\t10867\t31\n", false),
@@ -215,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stop_that_has_not_arrived_is_known() {
+    fn pending_sigstop_is_detected() {
         for (status, expected) in [
             ("State:\tD (disk sleep)\nSigPnd:\t0000000000000000\nShdPnd:\t0000000000040000\n", true),
             ("State:\tD (disk sleep)\nSigPnd:\t0000000000040000\nShdPnd:\t0000000000000100\n", false),

@@ -1,7 +1,7 @@
-//! Faults of the traffic in the networks of pods: a table of nftables each, with counters.
+//! Network faults in pods: one nftables table per fault, with counters.
 //!
-//! Packets are seen within the pod's own network, where a packet that comes in has its sender's address even when it was
-//! sent to a Service.
+//! Packets are filtered inside the pod's own network namespace, where an incoming packet has its sender's address even
+//! if it was sent to a Service.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -13,16 +13,16 @@ use gauntlet_core::node_agent::{Answer, Direction, Rule};
 
 use super::netns::{self, Network};
 
-/// The faults in effect: the networks of the pods that each is in.
+/// The faults in effect, each with the network namespaces of its pods.
 pub struct Faults {
-    /// What the names of all tables of the run begin with.
+    /// Name prefix of all tables of the run.
     prefix: String,
     by_id: BTreeMap<String, BTreeMap<String, Network>>,
 }
 
 impl Faults {
     /// # Errors
-    /// The name of the run cannot be part of a table's.
+    /// The run's name is not valid in a table name.
     pub fn of(run: &str) -> Result<Self> {
         check_name(run)?;
         Ok(Self { prefix: format!("gauntlet-{run}-"), by_id: BTreeMap::new() })
@@ -34,7 +34,7 @@ impl Faults {
     }
 
     /// # Errors
-    /// What could not be put into effect; the rest of it is.
+    /// Lists the pods in which the rules could not be applied. They are in effect in the others.
     pub fn put(&mut self, proc: &Path, id: &str, rules: Vec<Rule>) -> Result<()> {
         let table = self.table(id)?;
         let known = self.by_id.entry(id.to_owned()).or_default();
@@ -44,7 +44,7 @@ impl Faults {
             if pods.contains(&pod) {
                 known.insert(pod, network);
             } else {
-                // A network that is gone took the table with it.
+                // If the namespace is gone, so is the table.
                 let _ = remove_from(&network, &table);
             }
         }
@@ -60,10 +60,10 @@ impl Faults {
         if failed.is_empty() { Ok(()) } else { bail!("not in effect everywhere: {}", failed.join("; ")) }
     }
 
-    /// Whether it was there.
+    /// Removes a fault. Returns whether it existed.
     ///
     /// # Errors
-    /// What could not be removed; it stays known.
+    /// Lists the pods from which it could not be removed. These stay registered.
     pub fn remove(&mut self, id: &str) -> Result<bool> {
         let table = self.table(id)?;
         let Some(pods) = self.by_id.remove(id) else { return Ok(false) };
@@ -82,12 +82,12 @@ impl Faults {
         bail!("still in effect: {}", failed.join("; "))
     }
 
-    /// How many there were.
+    /// Removes all faults and returns how many there were.
     pub fn remove_all(&mut self) -> usize {
         let ids: Vec<String> = self.by_id.keys().cloned().collect();
         for id in &ids {
             if let Err(error) = self.remove(id) {
-                tracing::error!(error = format!("{error:#}"), "a fault of the traffic is left");
+                tracing::error!(error = format!("{error:#}"), "a network fault could not be removed");
             }
         }
         ids.len()
@@ -101,7 +101,7 @@ impl Faults {
         let (mut seen, mut dropped) = (0, 0);
         for network in pods.values() {
             let answer = network.nft(&["-j", "list", "counters", "table", "inet", &table], "")?;
-            let counters = read_counters(&serde_json::from_str(&answer).context("`nft` does not answer with JSON")?);
+            let counters = read_counters(&serde_json::from_str(&answer).context("`nft` printed invalid JSON")?);
             seen += counters.seen;
             dropped += counters.dropped;
         }
@@ -111,7 +111,7 @@ impl Faults {
     /// Removes every table of the run from every container's network.
     ///
     /// # Errors
-    /// The first that cannot be removed; the others are.
+    /// The first removal that failed. The remaining namespaces are still processed.
     pub fn remove_left(&self, proc: &Path) -> Result<()> {
         let mut result = Ok(());
         for network in netns::all(proc) {
@@ -130,16 +130,16 @@ fn remove_from(network: &Network, table: &str) -> Result<()> {
     network.nft(&["-f", "-"], &format!("table inet {table} {{}}\ndelete table inet {table}\n")).map(drop)
 }
 
-/// It becomes part of a table's name.
+/// Validates a name that becomes part of a table name.
 fn check_name(name: &str) -> Result<()> {
     let letter = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if (1..=48).contains(&name.len()) && name.chars().all(letter) {
         return Ok(());
     }
-    bail!("the name {name:?} is not made of 1 to 48 of a-z, 0-9 and -")
+    bail!("the name {name:?} must be 1 to 48 characters of a-z, 0-9 and -")
 }
 
-/// The whole table; when it is there already, its rules are replaced at once and its counters go on.
+/// Renders the whole table. If it already exists, its rules are replaced atomically and its counters are kept.
 fn render(table: &str, rules: &[&Rule]) -> String {
     let mut text = format!("table inet {table} {{\n{COUNTERS}");
     for direction in [Direction::Input, Direction::Output] {
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_name_a_table_are_refused() {
+    fn invalid_table_names_are_rejected() {
         assert!(check_name("traffic-0a").is_ok());
         for bad in ["", "a b", "a;b", "A"] {
             assert!(check_name(bad).is_err(), "{bad}");

@@ -1,4 +1,4 @@
-//! What a workload is told to do.
+//! The configuration of a workload.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -11,15 +11,15 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Names this client in its history; a part that tells restarts apart is added.
+    /// The client's name in its history. A suffix is added to distinguish restarts.
     pub client: String,
     /// Where the history goes; must be writable.
     pub history_dir: PathBuf,
     /// Whether to copy the history to standard output.
     pub stream: bool,
-    /// Where control listens.
+    /// The address of the control API.
     pub control: SocketAddr,
-    /// Whether to start without being told.
+    /// Whether to start without waiting for the `start` command.
     pub autostart: bool,
     /// How long a worker pauses between two operations.
     pub pause_ms: u64,
@@ -27,7 +27,7 @@ pub struct Config {
     pub op_timeout_ms: u64,
     /// How long reaching the system at the start may take.
     pub start_timeout_ms: u64,
-    /// How long reading the final state back may take; of a stream, each request for it.
+    /// Timeout for reading the final state back. For a stream, it applies to each request.
     pub verify_timeout_ms: u64,
     /// Names that are looked up while operations fail.
     pub names: Vec<String>,
@@ -38,7 +38,7 @@ pub struct Config {
     pub services: Vec<ServiceConfig>,
 }
 
-/// A Service to ask again and again.
+/// A Service to send requests to continuously.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ServiceConfig {
@@ -46,30 +46,30 @@ pub struct ServiceConfig {
     pub name: String,
     /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
     pub url: String,
-    /// The address of the host. Without it, DNS is asked for each connection.
+    /// The host's address. If unset, the name is resolved for each connection.
     pub address: Option<IpAddr>,
     /// A header of requests over HTTP and its value, such as one with a token.
     pub header: Option<(String, String)>,
-    /// What it has to show where clients speak TLS.
+    /// The certificate that the server must present over TLS.
     pub certificate: ServerCertificate,
-    /// The HTTP status of a good answer. Without it every status is one.
+    /// The HTTP status that counts as success. If unset, every status does.
     pub expect: Option<u16>,
-    /// Without an expected status, those from 500 on are failures.
+    /// If no status is expected, count 500 and above as failures.
     pub fails_on_server_errors: bool,
-    /// How long each of its workers pauses, where that differs from the others.
+    /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RedisConfig {
-    /// All keys begin with it.
+    /// Prefix of all keys.
     pub prefix: String,
-    /// Workers per shard that write plainly.
+    /// Workers per shard that write without `WAIT`.
     pub plain_workers: u32,
     /// Workers per shard that follow each write by `WAIT`.
     pub wait_workers: u32,
-    /// For how many replicas they wait, and for how long.
+    /// The replica count and the timeout of `WAIT`.
     pub wait_replicas: u32,
     pub wait_ms: u64,
 }
@@ -77,36 +77,36 @@ pub struct RedisConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostgresConfig {
-    /// The table that rows go to: made where it is missing, and dropped once it was read back. Small letters, digits and `_`. The names
-    /// of those beside it begin with it.
+    /// The table for inserted rows: created if missing, and dropped after it is read back. Lowercase letters, digits
+    /// and `_`. Also the name prefix of the other tables.
     pub table: String,
-    /// Insertions under way at a time: one per worker, each on a connection of its own. Three workers do everything else.
+    /// Concurrent inserts: one per worker, each on its own connection. Three more workers run all other operations.
     pub workers: u32,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct NatsConfig {
-    /// The stream, made where it is missing, and the subject published to.
+    /// The stream, created if missing, and the subject to publish to.
     pub stream: String,
     pub subject: String,
-    /// Publishes under way at a time: one per worker.
+    /// Concurrent publishes: one per worker.
     pub workers: u32,
-    /// A durable consumer that takes and acknowledges every message, made where it is missing; without a name nobody
-    /// consumes.
+    /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
+    /// consumed.
     pub consumer: Option<String>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PipelineConfig {
-    /// `POST` here hands in a job.
+    /// `POST` here submits a job.
     pub submit_url: String,
-    /// `GET` here, with `{id}` replaced, tells the state of a job.
+    /// `GET` here, with `{id}` replaced, returns the state of a job.
     pub status_url: String,
     /// The header that carries `API_KEY`.
     pub key_header: String,
-    /// States from which a job does not move on, in whatever case they are written.
+    /// Terminal job states, case-insensitive.
     pub final_states: Vec<String>,
     pub topic: String,
     pub workers: u32,

@@ -1,4 +1,4 @@
-//! Connections to Services: where a URL leads, TLS as clients speak it, and whether anybody accepted a connection.
+//! Connections to Services: URL to address mapping, client TLS, and detection of refused connections.
 
 use std::collections::HashMap;
 use std::error::Error as StdError;
@@ -32,7 +32,7 @@ use tonic::transport::{Channel, Endpoint};
 
 use super::config::ServiceConfig;
 
-/// What clients and servers agree on while TLS begins.
+/// ALPN protocol ids.
 pub const HTTP1: &str = "http/1.1";
 pub const HTTP2: &str = "h2";
 
@@ -55,7 +55,7 @@ fn authority(url: &str) -> &str {
     url.split("://").nth(1).unwrap_or(url).split('/').next().unwrap_or_default()
 }
 
-/// What went wrong at last: the rest repeats the address.
+/// The root cause of an error. The outer errors only repeat the address.
 pub fn innermost(error: &dyn StdError) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
@@ -64,13 +64,13 @@ pub fn innermost(error: &dyn StdError) -> String {
     error.to_string()
 }
 
-/// Whether nobody accepted the connection.
+/// Whether the connection was refused.
 pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     causes.any(|cause| cause.downcast_ref::<io::Error>().is_some_and(|it| it.kind() == ErrorKind::ConnectionRefused))
 }
 
-/// Whether it is certain that no server has seen a request over HTTP/2: the server said GOAWAY without an error and did not count the request
-/// among those that it would answer (RFC 9113, 8.7), or the connection ended, for whatever reason, before the request was sent.
+/// Whether an HTTP/2 request definitely was not processed: the server sent GOAWAY with `NO_ERROR` and a last stream id
+/// below the request's (RFC 9113, 8.7), or the connection closed before the request was sent.
 pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     let went_away = |it: &h2::Error| it.is_go_away() && it.is_remote() && it.reason() == Some(h2::Reason::NO_ERROR);
     causes.any(|cause| {
@@ -78,7 +78,7 @@ pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError 
     })
 }
 
-/// As [`innermost`], and [`is_refusal`] still knows it.
+/// Like [`innermost`], but returns an error that [`is_refusal`] still recognizes.
 pub fn shortened(error: &(dyn StdError + 'static)) -> anyhow::Error {
     let text = innermost(error);
     if is_refusal(Chain::new(error)) {
@@ -87,7 +87,7 @@ pub fn shortened(error: &(dyn StdError + 'static)) -> anyhow::Error {
     anyhow::anyhow!(text)
 }
 
-/// TLS as clients of some Services speak it.
+/// The client TLS configuration for a set of Services.
 #[derive(Clone, Debug)]
 pub struct Tls(ClientConfig);
 
@@ -95,18 +95,18 @@ impl Tls {
     pub fn of(services: &[ServiceConfig]) -> Self {
         let of =
             |service: &ServiceConfig| Some((host(&service.url)?.to_ascii_lowercase(), service.certificate.clone()));
-        // The same host may be asked in ways that tell nothing of its certificate.
-        let told = services.iter().filter(|service| service.certificate != ServerCertificate::Any);
+        // Other entries for the same host may have no certificate requirement.
+        let with_certificate = services.iter().filter(|service| service.certificate != ServerCertificate::Any);
         let builder = ClientConfig::builder();
         let algorithms = builder.crypto_provider().signature_verification_algorithms;
-        let verifier = Verifier { by_host: told.filter_map(of).collect(), algorithms };
+        let verifier = Verifier { by_host: with_certificate.filter_map(of).collect(), algorithms };
         let mut config = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth();
-        // A session that goes on shows no certificate.
+        // A resumed session presents no certificate.
         config.resumption = Resumption::disabled();
         Self(config)
     }
 
-    /// For clients that speak these protocols, the best first.
+    /// The configuration with these ALPN protocols, in order of preference.
     pub fn speaking(&self, protocols: &[&str]) -> ClientConfig {
         let mut config = self.0.clone();
         config.alpn_protocols = protocols.iter().map(|protocol| protocol.as_bytes().to_vec()).collect();
@@ -116,7 +116,7 @@ impl Tls {
     /// Connects to a Service, over TLS where its URL says so.
     ///
     /// # Errors
-    /// Nobody answers, or with another certificate than the right one.
+    /// The connection fails, or the server presents the wrong certificate.
     pub async fn connect(&self, service: &ServiceConfig, protocol: &str) -> io::Result<Connection> {
         let stream = TcpStream::connect(address_of(&service.url, service.address)).await?;
         stream.set_nodelay(true)?;
@@ -128,15 +128,15 @@ impl Tls {
         Ok(Either::Right(connector.connect(name, stream).await?))
     }
 
-    /// A channel for gRPC, which connects when it is first used, and again when a connection has ended. Requests name the host of the
-    /// URL, also where its address is known: proxies go by it.
+    /// A gRPC channel that connects lazily and reconnects. Requests carry the URL's host even if its address is known,
+    /// since proxies route by it.
     ///
     /// # Errors
-    /// The URL is none.
+    /// The URL is invalid.
     pub fn channel(&self, service: &ServiceConfig) -> Result<Channel, tonic::transport::Error> {
         let scheme = if is_over_tls(&service.url) { "https" } else { "http" };
         let origin = Endpoint::from_shared(format!("{scheme}://{}", authority(&service.url)))?.uri().clone();
-        // The connector sees to TLS itself: that of the crate trusts nobody without an authority.
+        // The connector handles TLS itself, since tonic's TLS requires a CA.
         let endpoint = Endpoint::from_shared(format!("http://{}", address_of(&service.url, service.address)))?;
         let connector = Connector { tls: self.clone(), service: service.clone() };
         Ok(endpoint.origin(origin).connect_with_connector_lazy(connector))
@@ -164,10 +164,10 @@ impl Service<Uri> for Connector {
     }
 }
 
-/// Takes the certificates that the deployment has for a host. Who signed them is for its clients to know.
+/// Accepts the certificates that the deployment has for a host. The issuer is not verified.
 #[derive(Debug)]
 struct Verifier {
-    /// In small letters. Others may show what they like.
+    /// Keyed by lowercase host. Other hosts may present any certificate.
     by_host: HashMap<String, ServerCertificate>,
     algorithms: WebPkiSupportedAlgorithms,
 }
@@ -190,9 +190,9 @@ impl Verifier {
         }
         let certificate = ParsedCertificate::try_from(shown)?;
         verify_server_name(&certificate, name)?;
-        // Nobody is trusted here, so this always fails; only that it fails for the time counts, which is looked at first.
-        let nobody = RootCertStore::empty();
-        match verify_server_cert_signed_by_trust_anchor(&certificate, &nobody, &[], now, self.algorithms.all) {
+        // With no trust anchors this always fails. Only validity period errors matter, and those are checked first.
+        let no_roots = RootCertStore::empty();
+        match verify_server_cert_signed_by_trust_anchor(&certificate, &no_roots, &[], now, self.algorithms.all) {
             Err(Error::InvalidCertificate(
                 error @ (CertificateError::Expired
                 | CertificateError::ExpiredContext { .. }

@@ -1,10 +1,10 @@
-//! Where URLs lead, and which certificates clients take.
+//! Tests of URL to address mapping and certificate verification.
 
 use super::*;
 use std::time::Duration;
 
 #[test]
-fn an_address_takes_the_place_of_the_host_and_the_scheme_tells_the_port() {
+fn address_replaces_the_host_and_the_scheme_sets_the_default_port() {
     let known = Some("10.96.0.9".parse().unwrap());
     for (url, address, expected) in [
         ("tcp://web.shop.svc:81", known, "10.96.0.9:81"),

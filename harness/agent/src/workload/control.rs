@@ -1,4 +1,4 @@
-//! How a workload is told what to do: HTTP, and a client for it that can be run by exec.
+//! A workload's HTTP control API, and a client for it that can be run by exec.
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -30,17 +30,17 @@ pub enum Word {
 
 #[derive(Args)]
 pub struct ControlArgs {
-    /// What to say to the workload.
+    /// The command to send to the workload.
     word: Word,
-    /// Where it listens.
+    /// The address of the workload's control API.
     #[arg(long, default_value = "127.0.0.1:7070")]
     addr: SocketAddr,
-    /// How long it may take to answer, in seconds.
+    /// Response timeout, in seconds.
     #[arg(long, default_value_t = 120)]
     timeout: u64,
 }
 
-/// Serves control until `shutdown`.
+/// Serves the control API until `shutdown`.
 ///
 /// # Errors
 /// The port is taken, or the listener breaks.
@@ -95,7 +95,7 @@ async fn peers(State(runner): State<Arc<Runner>>) -> Response {
     }
 }
 
-pub async fn say(args: ControlArgs) -> Result<ExitCode> {
+pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
     let (word, is_order) = match args.word {
         Word::Start => ("start", true),
         Word::Stop => ("stop", true),
@@ -109,7 +109,7 @@ pub async fn say(args: ControlArgs) -> Result<ExitCode> {
     let request = if is_order { client.post(&url) } else { client.get(&url) };
     let answer = request.send().await.with_context(|| format!("no workload answers at {}", args.addr))?;
     let agreed = answer.status().is_success();
-    let body = answer.text().await.context("the workload's answer broke off")?;
+    let body = answer.text().await.context("the workload's response could not be read")?;
     output::line(body.trim_end())?;
     Ok(if agreed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

@@ -1,6 +1,7 @@
-//! Keys of etcd, each written once and read right after from another member, and all read back in the end.
+//! The etcd workload: writes each key once, reads it immediately from another member, and reads all keys back at the
+//! end.
 //!
-//! Reads are linearizable: whoever answers has asked the others, so that neither writes nor reads get an answer without a quorum.
+//! Reads are linearizable, so neither writes nor reads succeed without a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,12 +19,12 @@ use super::runner::Workers;
 use crate::etcd_link::{EtcdClient, Failure, KeyValue};
 use crate::lifecycle;
 
-/// Writes under way at a time: one per worker.
+/// Concurrent writes: one per worker.
 const WORKERS: u32 = 2;
 
 pub struct EtcdWorkload {
     client: EtcdClient,
-    /// Begins all keys, in every life of this client.
+    /// Prefix of all keys, the same across restarts of this client.
     prefix: String,
     pause: Duration,
     verify_timeout: Duration,
@@ -44,7 +45,7 @@ impl EtcdWorkload {
     /// Waits until the store can be read, then starts the workers.
     ///
     /// # Errors
-    /// Not in time.
+    /// The store is not readable within `timeout`.
     pub async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -61,7 +62,7 @@ impl EtcdWorkload {
         Ok(workers)
     }
 
-    /// What the members say of each other.
+    /// Each member's status and leader.
     pub async fn peers(&self) -> Value {
         self.client.members().await
     }
@@ -89,7 +90,7 @@ impl EtcdWorkload {
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::Etcd, count: keys.len() as u64 })?;
         if let Err(failure) = self.client.delete(&self.prefix).await {
-            tracing::warn!("the keys stay: {failure}");
+            tracing::warn!("the keys could not be deleted: {failure}");
         }
         Ok(())
     }
@@ -121,7 +122,7 @@ struct Writer {
     workload: Arc<EtcdWorkload>,
     recorder: Arc<Recorder>,
     process: u32,
-    /// The one that it writes to; the next one is read from.
+    /// The member that this worker writes to. It reads from the next one.
     member: usize,
 }
 
@@ -144,7 +145,7 @@ impl Writer {
             let is_read = read.is_ok();
             self.recorder.complete(id, completion(read, |revision| Reply::EtcdRead { revision }))?;
             if !(is_written && is_read) {
-                // Others may serve.
+                // Try another member.
                 self.member += 1;
             }
             tokio::time::sleep(self.workload.pause).await;

@@ -1,4 +1,4 @@
-//! What DNS says of a store's members while operations fail: it may still give the addresses that they had before.
+//! Records DNS lookups of a store's members while operations fail, since DNS may still return their old addresses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +31,7 @@ pub async fn watch(names: Vec<String>, recorder: Arc<Recorder>, running: Cancell
 
 async fn look_up(name: &str, recorder: &Recorder) -> Result<()> {
     let at_us = recorder.now().wall_us;
-    // Silence tells nothing of what DNS has.
+    // A timeout gives no information about the records.
     let Ok(found) = timeout(EVERY, lookup_host((name, 0))).await else { return Ok(()) };
     let addresses = found.into_iter().flatten().map(|address| address.ip().to_string()).collect();
     recorder.observe(Observation::Lookup { name: name.to_owned(), addresses, at_us })

@@ -1,14 +1,15 @@
-//! Clients that use a system from within the cluster and record what came of it.
+//! Clients that use a system from within the cluster and record a history.
 //!
-//! `agent workload redis|postgres|etcd|nats|pipeline|services`. The servers and credentials come from the same environment that the system's
-//! services have (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::redis_link`] and [`crate::nats_link`]); what to do comes as JSON ([`Config`]) from
-//! `--config FILE` or `GAUNTLET_WORKLOAD`. Each line of the history is in the file before the operation that it tells
-//! of leaves the process; standard output carries a copy for whoever watches, and may break or lag without harm.
+//! `agent workload redis|postgres|etcd|nats|pipeline|services`. Servers and credentials come from the same environment
+//! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::redis_link`] and
+//! [`crate::nats_link`]). The configuration is JSON ([`Config`]) from `--config FILE` or `GAUNTLET_WORKLOAD`. Each
+//! operation is written to the history file before it is sent. Stdout carries a best-effort copy, which may lag or
+//! break.
 //!
 //! A workload is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070:
-//! `POST /start` (answers once the system was reached), `POST /stop`, `POST /verify` (reads the final state back),
-//! `GET /status`, `GET /history` (all of it, JSON lines), `GET /peers` (of the store used, where it has peers that vote); `agent control COMMAND` says the same through exec. TERM
-//! stops the workload, prints a summary and ends with 0.
+//! `POST /start` (responds once the system is reachable), `POST /stop`, `POST /verify` (reads the final state back),
+//! `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND`
+//! sends the same requests through exec. SIGTERM stops the workload, prints a summary and exits with 0.
 
 mod config;
 mod connection;
@@ -45,7 +46,7 @@ use crate::{lifecycle, output};
 use recorder::Recorder;
 use runner::{Runner, Workload};
 
-/// What to use.
+/// The kind of workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
     Redis,
@@ -58,9 +59,9 @@ pub enum Kind {
 
 #[derive(Args)]
 pub struct WorkloadArgs {
-    /// What to use.
+    /// The kind of workload.
     kind: Kind,
-    /// A JSON file that says how; else GAUNTLET_WORKLOAD does, else everything is as by default.
+    /// A JSON configuration file. Without it, GAUNTLET_WORKLOAD or the defaults are used.
     #[arg(long)]
     config: Option<PathBuf>,
 }
@@ -92,19 +93,19 @@ pub async fn run(args: WorkloadArgs) -> Result<()> {
     }
     let served = control::serve(config.control, runner.clone(), shutdown).await;
     runner.stop().await;
-    // Whoever read along may be gone; the history is what counts.
+    // Stdout may be closed. The history file is authoritative.
     if let Err(error) = output::line(serde_json::json!({"summary": runner.status()})) {
         tracing::warn!("{error:#}");
     }
     served
 }
 
-/// Says one word to a workload and prints its answer; the exit code is 0 where it agreed.
+/// Sends one command to a workload and prints the response. The exit code is 0 if the command succeeded.
 ///
 /// # Errors
-/// Nobody answers.
-pub async fn say(args: ControlArgs) -> Result<ExitCode> {
-    control::say(args).await
+/// The workload does not respond.
+pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
+    control::send_command(args).await
 }
 
 fn read_config(path: Option<PathBuf>) -> Result<Config> {
@@ -116,5 +117,5 @@ fn read_config(path: Option<PathBuf>) -> Result<Config> {
         }
         None => (env("GAUNTLET_WORKLOAD").unwrap_or_else(|| "{}".into()), "GAUNTLET_WORKLOAD".into()),
     };
-    serde_json::from_str(&text).with_context(|| format!("{origin} is no configuration of a workload"))
+    serde_json::from_str(&text).with_context(|| format!("{origin} is not a valid workload configuration"))
 }

@@ -1,4 +1,4 @@
-//! Publishes to a replicated stream, each with an id of its own.
+//! The NATS workload: publishes messages with unique ids to a replicated stream.
 //!
 //! A publish whose outcome is unknown is tried again under the same `Nats-Msg-Id`, as a careful client does: within
 //! the stream's duplicate window that must not store it twice.
@@ -14,7 +14,7 @@ use gauntlet_core::history::{Operation, OperationGroup, Reply};
 use tokio_util::sync::CancellationToken;
 
 use super::config::{Config, NatsConfig};
-use super::nats_consumer::Taker;
+use super::nats_consumer::ConsumerClient;
 use super::nats_dump;
 use super::nats_peers;
 use super::recorder::{Completion, Recorder};
@@ -36,7 +36,7 @@ impl NatsWorkload {
     /// Takes the servers from the environment.
     ///
     /// # Errors
-    /// Bad settings.
+    /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
         Ok(Self {
             settings: NatsSettings::from_env(env)?,
@@ -48,10 +48,10 @@ impl NatsWorkload {
         })
     }
 
-    /// Waits until the stream is there, then starts the workers.
+    /// Waits until the stream exists, then starts the workers.
     ///
     /// # Errors
-    /// Not in time.
+    /// The stream or the consumer is not available within `timeout`.
     pub async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -63,14 +63,14 @@ impl NatsWorkload {
             let stream = self.settings.stream(&self.config.stream, &self.config.subject);
             js.get_or_create_stream(stream)
                 .await
-                .with_context(|| format!("stream {} could neither be found nor made", self.config.stream))?;
+                .with_context(|| format!("stream {} could neither be found nor created", self.config.stream))?;
             Ok::<_, anyhow::Error>(js)
         })
         .await?;
         let mut workers = Workers::new();
-        if let Some(taker) = self.taker(js.clone(), recorder.clone()) {
-            lifecycle::reach("the consumer", timeout, &running, || taker.consumer()).await?;
-            workers.spawn(taker.run(running.clone()));
+        if let Some(consumer_client) = self.consumer_client(js.clone(), recorder.clone()) {
+            lifecycle::reach("the consumer", timeout, &running, || consumer_client.consumer()).await?;
+            workers.spawn(consumer_client.run(running.clone()));
         }
         for process in 0..self.config.workers {
             let publisher = Publisher { workload: self.clone(), recorder: recorder.clone(), js: js.clone(), process };
@@ -79,9 +79,9 @@ impl NatsWorkload {
         Ok(workers)
     }
 
-    fn taker(&self, js: jetstream::Context, recorder: Arc<Recorder>) -> Option<Taker> {
+    fn consumer_client(&self, js: jetstream::Context, recorder: Arc<Recorder>) -> Option<ConsumerClient> {
         let durable = self.config.consumer.clone()?;
-        Some(Taker {
+        Some(ConsumerClient {
             recorder,
             js,
             stream: self.config.stream.clone(),
@@ -92,13 +92,13 @@ impl NatsWorkload {
         })
     }
 
-    /// Takes what the consumer has not taken yet, then reads the whole stream.
+    /// Drains the consumer, then reads the whole stream.
     ///
     /// # Errors
-    /// It could not be read to its end in time.
+    /// The stream could not be read completely in time.
     pub async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
-        if let Some(taker) = self.taker(self.jetstream().await?, recorder.clone()) {
-            taker.drain(self.verify_timeout).await?;
+        if let Some(consumer_client) = self.consumer_client(self.jetstream().await?, recorder.clone()) {
+            consumer_client.drain(self.verify_timeout).await?;
         }
         nats_dump::dump(self, &self.config.stream, recorder, self.verify_timeout).await
     }
@@ -111,7 +111,7 @@ impl NatsWorkload {
         nats_peers::ask(&self.settings, &self.jetstream().await?).await
     }
 
-    /// The one connection, made when first needed; it heals itself.
+    /// The shared connection, opened on first use. It reconnects automatically.
     pub async fn jetstream(&self) -> Result<jetstream::Context> {
         let made = self.jetstream.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(js) = made {
@@ -162,16 +162,16 @@ impl Publisher {
             let sent = self.js.send_publish(self.workload.config.subject.clone(), message).await?;
             sent.await
         };
-        // The ack's own timeout does not cover a connection that takes no more messages.
+        // The ack timeout does not cover a connection whose send buffer is full.
         match tokio::time::timeout(self.workload.op_timeout * 2, acknowledged).await {
             Ok(Ok(ack)) => match stored(ack) {
                 Ok(ack) => Completion::ok(Reply::NatsPublish { sequence: ack.sequence, duplicate: ack.duplicate }),
                 Err(error) => Completion::unknown(error.to_string()),
             },
-            // "No responders": no stream took the subject, so nobody has the message.
+            // "No responders": no stream matched the subject, so the message was not stored.
             Ok(Err(error)) if error.kind() == PublishErrorKind::StreamNotFound => Completion::failed(error.to_string()),
             Ok(Err(error)) => Completion::unknown(error.to_string()),
-            Err(_) => Completion::unknown("the connection took no message in time"),
+            Err(_) => Completion::unknown("sending the message timed out"),
         }
     }
 }

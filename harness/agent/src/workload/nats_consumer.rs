@@ -1,8 +1,8 @@
-//! Takes every message of a stream through a durable pull consumer and acknowledges each, explicitly and with the
-//! server's confirmation.
+//! Consumes every message of a stream through a durable pull consumer, with explicit acknowledgements that the server
+//! confirms.
 //!
-//! An acknowledgement is written down when its message is there and before it is sent, so that the history knows every
-//! delivery. One that is not confirmed is not repeated: the server gives its message out again.
+//! An acknowledgement is recorded after its message arrives and before it is sent, so the history contains every
+//! delivery. An unconfirmed acknowledgement is not retried: the server redelivers the message.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,21 +21,21 @@ use tokio_util::sync::CancellationToken;
 
 use super::recorder::{Completion, Recorder};
 
-/// Messages taken at a time. They are acknowledged all at once.
-const AT_ONCE: usize = 32;
+/// Messages per fetch. They are acknowledged concurrently.
+const BATCH_SIZE: usize = 32;
 
-/// How long the server waits for messages before it says that there are none.
+/// How long the server waits for messages before it ends an empty fetch.
 const EXPIRES: Duration = Duration::from_millis(500);
 
-/// How often the consumer is asked where it stands.
-const ASK_EVERY: Duration = Duration::from_millis(100);
+/// Poll interval for the consumer's ack floor.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// When the server gives out again what was not acknowledged.
+/// Time after which the server redelivers an unacknowledged message.
 const ACK_WAIT: Duration = Duration::from_secs(10);
 
-/// The one that takes.
+/// The client that fetches and acknowledges messages.
 #[derive(Clone)]
-pub struct Taker {
+pub struct ConsumerClient {
     pub recorder: Arc<Recorder>,
     pub js: jetstream::Context,
     pub stream: String,
@@ -46,11 +46,11 @@ pub struct Taker {
     pub op_timeout: Duration,
 }
 
-impl Taker {
-    /// The consumer, made where it is missing; with as many replicas as its stream.
+impl ConsumerClient {
+    /// Gets or creates the consumer, with as many replicas as its stream.
     ///
     /// # Errors
-    /// It can neither be found nor made.
+    /// The consumer can neither be found nor created.
     pub async fn consumer(&self) -> Result<PullConsumer> {
         let config = pull::Config {
             durable_name: Some(self.durable.clone()),
@@ -58,50 +58,49 @@ impl Taker {
             ack_wait: ACK_WAIT,
             ..pull::Config::default()
         };
-        let unreachable = || format!("consumer {} of {} could neither be found nor made", self.durable, self.stream);
+        let unreachable = || format!("consumer {} of {} could neither be found nor created", self.durable, self.stream);
         let stream = self.js.get_stream_no_info(&self.stream).await.with_context(unreachable)?;
         stream.get_or_create_consumer(&self.durable, config).await.with_context(unreachable)
     }
 
-    /// Takes until told to stop, and asks beside it where the consumer stands: a question that nobody answers must not
-    /// keep messages waiting.
+    /// Consumes until stopped. Polls the ack floor concurrently, so that an unanswered query does not delay messages.
     ///
     /// # Errors
     /// The history cannot be written.
     pub async fn run(self, running: CancellationToken) -> Result<()> {
-        tokio::try_join!(self.take(&running), self.ask_floors(&running)).map(drop)
+        tokio::try_join!(self.take(&running), self.poll_floors(&running)).map(drop)
     }
 
     async fn take(&self, running: &CancellationToken) -> Result<()> {
         let mut consumer = None;
         while !running.is_cancelled() {
-            self.round(&mut consumer).await?;
+            self.consume_batch(&mut consumer).await?;
             tokio::time::sleep(self.pause).await;
         }
         Ok(())
     }
 
-    async fn ask_floors(&self, running: &CancellationToken) -> Result<()> {
+    async fn poll_floors(&self, running: &CancellationToken) -> Result<()> {
         let mut known = None;
         while !running.is_cancelled() {
             if known.is_none() {
                 known = self.consumer().await.ok();
             }
             if let Some(consumer) = &known {
-                self.ask_floor(consumer).await?;
+                self.query_floor(consumer).await?;
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
-    /// Takes until everything was given and acknowledged, or `timeout` is over, and records where the consumer stands. An
-    /// answer by which the consumer has not come to what the stream acknowledged may be a stale one: it counts only once it
-    /// has stood for longer than [`STALE_ANSWERS`].
+    /// Consumes until every message is delivered and acknowledged, or `timeout` elapses, then records the consumer's
+    /// state. A response in which the consumer is behind the stream's last acknowledged message may be stale, and
+    /// counts only after it has persisted for longer than [`STALE_ANSWERS`].
     ///
     /// # Errors
-    /// The history cannot be read or written. A consumer that does not tell where it stands is no error: nothing is
-    /// recorded.
+    /// The history cannot be read or written. If the consumer does not report its state, nothing is recorded and no
+    /// error is returned.
     pub async fn drain(&self, timeout: Duration) -> Result<()> {
         let deadline = Instant::now() + timeout;
         let acknowledged =
@@ -109,7 +108,7 @@ impl Taker {
         let mut done_since = None;
         let mut consumer = None;
         loop {
-            self.round(&mut consumer).await?;
+            self.consume_batch(&mut consumer).await?;
             let info = match &consumer {
                 Some(consumer) => PullConsumer::get_info(consumer).await.ok().filter(is_of_group),
                 None => None,
@@ -139,21 +138,21 @@ impl Taker {
         }
     }
 
-    /// One batch and its acknowledgements.
-    async fn round(&self, known: &mut Option<PullConsumer>) -> Result<()> {
+    /// Fetches and acknowledges one batch.
+    async fn consume_batch(&self, known: &mut Option<PullConsumer>) -> Result<()> {
         let (stream, durable) = (self.stream.clone(), self.durable.clone());
         let op = Operation::NatsFetch { stream: stream.clone(), consumer: durable.clone() };
         let id = self.recorder.invoke(self.first_process, &self.group(), op)?;
         if known.is_none() {
-            // Nothing is asked for through a consumer that could not be looked up.
+            // No fetch is sent if the consumer cannot be looked up.
             *known = self.consumer().await.ok();
         }
         let Some(consumer) = known else {
             return self.recorder.complete(id, Completion::failed("the consumer does not answer"));
         };
-        let (messages, trouble) = self.fetch(consumer).await;
-        let completion = match (messages.len(), trouble) {
-            (0, trouble) => Completion::unknown(trouble.unwrap_or_else(|| "no message came".into())),
+        let (messages, fetch_error) = self.fetch(consumer).await;
+        let completion = match (messages.len(), fetch_error) {
+            (0, fetch_error) => Completion::unknown(fetch_error.unwrap_or_else(|| "no message was delivered".into())),
             (count, _) => Completion::ok(Reply::NatsFetch { messages: count as u32 }),
         };
         self.recorder.complete(id, completion)?;
@@ -163,7 +162,7 @@ impl Taker {
 
     async fn fetch(&self, consumer: &PullConsumer) -> (Vec<Message>, Option<String>) {
         let mut messages = Vec::new();
-        let mut batch = match consumer.batch().max_messages(AT_ONCE).expires(EXPIRES).messages().await {
+        let mut batch = match consumer.batch().max_messages(BATCH_SIZE).expires(EXPIRES).messages().await {
             Ok(batch) => batch,
             Err(error) => return (messages, Some(error.to_string())),
         };
@@ -177,7 +176,8 @@ impl Taker {
         }
     }
 
-    /// Not by the client library's own confirmed acknowledgement: that takes "no responders" for a confirmation.
+    /// Acknowledges a message. Avoids the client library's confirmed ack, which treats "no responders" as a
+    /// confirmation.
     async fn ack(&self, message: &Message, process: u32) -> Result<()> {
         let (Some(reply), Ok(info)) = (message.reply.clone(), message.info()) else { return Ok(()) };
         let op = Operation::NatsAck {
@@ -198,27 +198,29 @@ impl Taker {
         self.recorder.complete(id, completion)
     }
 
-    async fn ask_floor(&self, consumer: &PullConsumer) -> Result<()> {
+    async fn query_floor(&self, consumer: &PullConsumer) -> Result<()> {
         let op = Operation::NatsFloor { stream: self.stream.clone(), consumer: self.durable.clone() };
-        // Those before it take and acknowledge.
-        let process = self.first_process + 1 + AT_ONCE as u32;
+        // The lower process numbers are used for fetches and acknowledgements.
+        let process = self.first_process + 1 + BATCH_SIZE as u32;
         let id = self.recorder.invoke(process, &OperationGroup::ConsumerFloor(self.stream.clone()), op)?;
         let completion = match consumer.get_info().await {
-            Ok(info) if !is_of_group(&info) => Completion::unknown("told by a server that does not know its peers yet"),
+            Ok(info) if !is_of_group(&info) => {
+                Completion::unknown("reported by a server that does not know its peers yet")
+            }
             Ok(info) => Completion::ok(Reply::NatsFloor { floor: info.ack_floor.stream_sequence }),
             Err(error) => Completion::unknown(error.to_string()),
         };
         self.recorder.complete(id, completion)
     }
 
-    /// What fails together with it: publishes to the stream may work while its consumer does not.
+    /// The consumer's own operation group: publishes to the stream may succeed while its consumer fails.
     fn group(&self) -> OperationGroup {
         OperationGroup::Consumer(self.stream.clone())
     }
 }
 
-/// Whether the answer is that of a leader among its peers. A server that was just started answers for a moment as if it
-/// were alone, with what it knew when it died (seen with nats-server 2.9.10).
+/// Whether the response comes from the leader of a replica group. A server that has just restarted briefly responds as
+/// if it were standalone, with its state from before the crash (seen with nats-server 2.9.10).
 fn is_of_group(info: &consumer::Info) -> bool {
     let followers = info.cluster.as_ref().map(|cluster| cluster.replicas.len());
     followers.is_none_or(|followers| followers > 0)

@@ -15,15 +15,16 @@ use tokio::time::Instant;
 use super::nats::NatsWorkload;
 use super::recorder::Recorder;
 
-/// Messages asked for at a time.
-const AT_ONCE: usize = 16;
+/// Number of concurrent message requests.
+const CONCURRENCY: usize = 16;
 
-/// Between two attempts at the same request.
+/// Retry interval.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Reads the stream from its first sequence to its last. Each request is tried for `timeout`, so that a long stream may take longer and
-/// one lost answer does not undo what was read. An answer that ends before what the stream acknowledged is asked for again for as long as it
-/// may be a stale one. A stream that is still not found after `timeout` holds nothing.
+/// Reads the stream from its first sequence to its last. `timeout` applies to each request, so a long stream may take
+/// longer and one lost response does not discard progress. If the reported last sequence is below the last acknowledged
+/// one, the request is retried while the response may be stale. A stream that is still not found after `timeout` counts
+/// as empty.
 ///
 /// # Errors
 /// Not all of it could be read; the history then holds a failed dump.
@@ -39,7 +40,7 @@ pub async fn dump(workload: &NatsWorkload, name: &str, recorder: &Recorder, time
     }
 }
 
-/// The first success of an attempt within `timeout`, or else its last error.
+/// Retries `attempt` until it succeeds, or returns its last error after `timeout`.
 async fn repeated<T, F: Future<Output = Result<T>>>(timeout: Duration, attempt: impl Fn() -> F) -> Result<T> {
     let deadline = Instant::now() + timeout;
     let mut last = anyhow!("no attempt was finished");
@@ -61,7 +62,7 @@ async fn open(workload: &NatsWorkload, name: &str, expected: u64) -> Result<Stre
     let js = workload.jetstream().await?;
     let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
     let last = stream.cached_info().state.last_sequence;
-    ensure!(last >= expected, "it ends at {last}, and acknowledged {expected}");
+    ensure!(last >= expected, "its last sequence is {last}, but {expected} was acknowledged");
     Ok(stream)
 }
 
@@ -82,7 +83,7 @@ async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, time
     let state = &stream.cached_info().state;
     // An empty stream has a last sequence below its first.
     let sequences = stream::iter(state.first_sequence..=state.last_sequence);
-    let mut messages = sequences.map(|at| repeated(timeout, move || read(stream, at))).buffered(AT_ONCE);
+    let mut messages = sequences.map(|at| repeated(timeout, move || read(stream, at))).buffered(CONCURRENCY);
     let clients = clients(recorder)?;
     let is_foreign = |msg_id: &str| msg_id.split_once(':').is_some_and(|(client, _)| !clients.contains(client));
     let mut count = 0;
@@ -97,15 +98,15 @@ async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, time
     Ok(count)
 }
 
-/// Those whose messages the history can judge: what another client, or a life whose history is gone, published to the
-/// same stream is neither lost nor a phantom.
+/// The clients whose messages the history covers. Messages from other clients, or from an earlier instance whose
+/// history is gone, count as neither lost nor phantom.
 fn clients(recorder: &Recorder) -> Result<BTreeSet<String>> {
     let history = recorder.history().context("the history cannot be read")?;
     let known = history.attempts.into_iter().map(|attempt| attempt.client);
     Ok(known.chain([recorder.client().to_owned()]).collect())
 }
 
-/// A message and its id, or nothing where there is none at this sequence.
+/// The sequence and id of a message, or `None` if there is none at this sequence.
 async fn read(stream: &Stream, sequence: u64) -> Result<Option<(u64, String)>> {
     match stream.get_raw_message(sequence).await {
         Ok(message) => {

@@ -1,7 +1,7 @@
-//! What NATS says of its peers: each member's own name, and the replicas of every stream and consumer.
+//! Queries NATS for each member's server name, and the replicas of every stream and consumer.
 //!
-//! Who the replicas are and whether they are current is the answer of each stream's and consumer's own leader: no
-//! other server knows, and one that was cut off would tell what used to be true.
+//! Replica membership and status come from each stream's and consumer's own leader. No other server knows them, and a
+//! partitioned one would report stale data.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use serde_json::{Value, json};
 use crate::nats_link::NatsSettings;
 use crate::tls;
 
-/// How long a member may take to let us in and tell its name.
+/// Timeout for connecting to a member and reading its name.
 const NAMED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Asks all members and all leaders. A member or a leader that does not answer is in the answer too, with its error.
+/// Queries all members and all leaders. One that does not respond is listed with its error.
 ///
 /// # Errors
 /// The streams cannot be listed.
@@ -69,8 +69,8 @@ async fn consumers(stream: &Stream) -> Result<Vec<Value>> {
     Ok(consumers)
 }
 
-/// Copies of a consumer, 0 for as many as its stream has. One that is not durable has a single copy unless it says
-/// otherwise (`replicas` in nats-server's `server/consumer.go`).
+/// A consumer's replica count, where 0 means that of its stream. An ephemeral consumer defaults to one replica
+/// (`replicas` in nats-server's `server/consumer.go`).
 fn replicas(config: &consumer::Config) -> usize {
     if config.num_replicas == 0 && config.durable_name.is_none() { 1 } else { config.num_replicas }
 }

@@ -1,4 +1,4 @@
-//! Hands jobs to the gateway and sees to it that each accepted one ends, once.
+//! The pipeline workload: submits jobs to the gateway and records whether each accepted job completes exactly once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,13 +19,13 @@ use super::runner::Workers;
 use crate::settings::env;
 use crate::{http_client, lifecycle};
 
-/// Jobs looked up at a time.
-const AT_ONCE: usize = 16;
+/// Number of concurrent job lookups.
+const CONCURRENCY: usize = 16;
 
 pub struct PipelineWorkload {
     http: Client,
     pipeline: PipelineConfig,
-    /// Where the gateway says whether it serves.
+    /// The gateway's health endpoint.
     health: Url,
     api_key: Option<String>,
     pause: Duration,
@@ -37,13 +37,13 @@ struct Accepted {
     id: String,
 }
 
-/// How a job stands, as the gateway tells it.
+/// A job's status as the gateway reports it.
 #[derive(Clone, Deserialize)]
 struct JobView {
     state: String,
-    /// How many times it has ended.
+    /// How many times the job has completed.
     ends: u32,
-    /// Of systems that tell of them.
+    /// Empty if the system does not report runs.
     #[serde(default)]
     runs: Vec<JobRun>,
     /// Whether its state is a final one.
@@ -55,7 +55,7 @@ impl PipelineWorkload {
     /// Takes `API_KEY` from the environment, where jobs need one.
     ///
     /// # Errors
-    /// There is no URL for handing in jobs.
+    /// The submit URL is missing or invalid.
     pub fn new(config: &Config) -> Result<Self> {
         let http = http_client::client(|builder| {
             builder
@@ -68,7 +68,7 @@ impl PipelineWorkload {
         let health = Url::parse(&pipeline.submit_url).and_then(|url| url.join("/health"));
         Ok(Self {
             http,
-            health: health.with_context(|| format!("jobs cannot be handed in at {:?}", pipeline.submit_url))?,
+            health: health.with_context(|| format!("jobs cannot be submitted to {:?}", pipeline.submit_url))?,
             pipeline,
             api_key: env("API_KEY"),
             pause: config.pause(),
@@ -79,7 +79,7 @@ impl PipelineWorkload {
     /// Waits until the gateway answers, then starts the workers.
     ///
     /// # Errors
-    /// Not in time.
+    /// The gateway does not respond within `timeout`.
     pub async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -88,7 +88,7 @@ impl PipelineWorkload {
     ) -> Result<Workers> {
         lifecycle::reach("the gateway", timeout, &running, || async {
             let answer = self.http.get(self.health.clone()).send().await.context("no answer")?;
-            // One that has no such path answers, too.
+            // A gateway without this path also counts as reachable.
             ensure!(!answer.status().is_server_error(), "it answers {}", answer.status());
             Ok(())
         })
@@ -136,40 +136,40 @@ impl PipelineWorkload {
         if status.is_success() {
             return match answer.json::<Accepted>().await {
                 Ok(accepted) => Completion::ok(Reply::JobSubmit { job: accepted.id }),
-                Err(error) => Completion::unknown(format!("accepted, but the answer broke off: {error}")),
+                Err(error) => Completion::unknown(format!("accepted, but the response could not be read: {error}")),
             };
         }
         let text = answer.text().await.unwrap_or_default();
         if status.is_client_error() {
             Completion::failed(format!("{status}: {text}"))
         } else {
-            // The gateway may have handed the job on before it gave up.
+            // The gateway may have enqueued the job before it failed.
             Completion::unknown(format!("{status}: {text}"))
         }
     }
 
-    /// Looks every job up until all of them ended.
+    /// Polls every job until all have completed.
     ///
     /// # Errors
-    /// The gateway could not tell of all of them in time. A job that it knows and that has not ended by then, or that
-    /// it does not know, is no error but an observation.
+    /// Not all jobs could be looked up in time. A job that is unfinished by then, or unknown to the gateway, is
+    /// recorded as an observation and is not an error.
     pub async fn verify(&self, recorder: &Recorder) -> Result<()> {
         let deadline = Instant::now() + self.verify_timeout;
-        let mut left: BTreeMap<String, Look> = jobs(recorder)?;
+        let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
         let (mut count, mut last) = (0, String::from("no answer"));
         loop {
             if let Some(error) = self.look_all_up(&mut left, deadline).await {
                 last = error;
             }
             let over = Instant::now() >= deadline;
-            let done = |look: &Look| look.is_final() || over && look.seen.is_some();
+            let done = |look: &TrackedJob| look.is_final() || over && look.seen.is_some();
             let (settled, rest): (BTreeMap<_, _>, _) = left.into_iter().partition(|(_, look)| done(look));
             left = rest;
             for (job, look) in settled {
                 recorder.observe(observation(&job, look.seen.flatten()))?;
                 count += 1;
             }
-            // A submission of unknown outcome may have made no job.
+            // A submission with an unknown outcome may not have created a job.
             if left.values().all(|look| look.seen.is_some() && !look.accepted) {
                 return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
             }
@@ -182,15 +182,15 @@ impl PipelineWorkload {
         }
     }
 
-    /// Looks up what is left, and gives the last error.
-    async fn look_all_up(&self, left: &mut BTreeMap<String, Look>, deadline: Instant) -> Option<String> {
+    /// Looks up the remaining jobs and returns the last error.
+    async fn look_all_up(&self, left: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
         let jobs: Vec<String> = left.keys().cloned().collect();
         let mut answers = stream::iter(jobs)
             .map(async |job| {
                 let view = self.look_up(&job).await;
                 (job, view)
             })
-            .buffer_unordered(AT_ONCE);
+            .buffer_unordered(CONCURRENCY);
         let mut last = None;
         while let Ok(Some((job, view))) = tokio::time::timeout_at(deadline, answers.next()).await {
             match (view, left.get_mut(&job)) {
@@ -207,7 +207,7 @@ impl PipelineWorkload {
         let answer = request.send().await.context("the gateway does not answer")?;
         match answer.status() {
             StatusCode::OK => {
-                let view: JobView = answer.json().await.context("the gateway's answer is no job")?;
+                let view: JobView = answer.json().await.context("the gateway's response is not a job")?;
                 let has_ended = self.pipeline.final_states.iter().any(|state| state.eq_ignore_ascii_case(&view.state));
                 Ok(Some(JobView { has_ended, ..view }))
             }
@@ -217,30 +217,32 @@ impl PipelineWorkload {
     }
 }
 
-/// What is known of one job while its end is awaited.
+/// The known state of a job while waiting for it to complete.
 #[derive(Clone)]
-struct Look {
-    /// Whether the gateway promised it.
+struct TrackedJob {
+    /// Whether the gateway accepted the job.
     accepted: bool,
-    /// The last answer; the inner absence means that the gateway does not know the job.
+    /// The last response. `Some(None)` means that the gateway does not know the job.
     seen: Option<Option<JobView>>,
 }
 
-impl Look {
+impl TrackedJob {
     fn is_final(&self) -> bool {
         matches!(&self.seen, Some(Some(view)) if view.has_ended)
     }
 }
 
 /// Jobs that were accepted, and those that may have been.
-fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, Look>> {
+fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, TrackedJob>> {
     let history = recorder.history().context("the history cannot be read")?;
     let mut jobs = BTreeMap::new();
     for attempt in history.attempts {
         match (attempt.op, attempt.outcome, attempt.reply) {
-            (_, Outcome::Ok, Some(Reply::JobSubmit { job })) => jobs.insert(job, Look { accepted: true, seen: None }),
+            (_, Outcome::Ok, Some(Reply::JobSubmit { job })) => {
+                jobs.insert(job, TrackedJob { accepted: true, seen: None })
+            }
             (Operation::JobSubmit { name }, Outcome::Unknown, _) => {
-                jobs.insert(name, Look { accepted: false, seen: None })
+                jobs.insert(name, TrackedJob { accepted: false, seen: None })
             }
             _ => None,
         };

@@ -1,9 +1,10 @@
-//! Rows with unique keys, each inserted in a transaction of its own, and read back in the end; beside them registers and accounts.
+//! The PostgreSQL workload: inserts rows with unique keys, one per transaction, and reads them back at the end. Also
+//! runs register and account workers.
 //!
-//! A database that has confirmed a transaction must keep it, whatever happens to its server. Statements are sent as text, so
-//! that they pass a pool which gives each transaction another connection.
+//! A committed transaction must survive any server failure. Statements use the simple query protocol, so that they work
+//! through a pooler in transaction mode.
 //!
-//! - [`registers`]: values that are written again and again, and read right after
+//! - [`registers`]: values that are overwritten repeatedly and read concurrently
 //! - [`accounts`]: transfers between accounts whose sum is constant
 //! - [`session`]: the connection of a worker
 
@@ -31,7 +32,7 @@ use accounts::{ACCOUNTS, AccountWorker, BALANCE};
 use registers::RegisterWorker;
 use session::Session;
 
-/// Workers that move amounts between accounts: several, so that they need locks.
+/// Number of transfer workers. More than one, so that they contend for locks.
 const ACCOUNT_WORKERS: u32 = 2;
 
 pub struct PostgresWorkload {
@@ -44,11 +45,14 @@ pub struct PostgresWorkload {
 
 impl PostgresWorkload {
     /// # Errors
-    /// As [`postgres_link::settings`], or a table of another name than [`PostgresConfig`] allows.
+    /// As [`postgres_link::settings`], or the table name is not one that [`PostgresConfig`] allows.
     pub fn new(config: &Config) -> Result<Self> {
         let table = &config.postgres.table;
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-        ensure!(!table.is_empty() && table.chars().all(is_plain), "postgres.table {table:?} is no plain name");
+        ensure!(
+            !table.is_empty() && table.chars().all(is_plain),
+            "postgres.table {table:?} must consist of a-z, 0-9 and _"
+        );
         Ok(Self {
             connection: postgres_link::settings(config.op_timeout())?,
             config: config.postgres.clone(),
@@ -58,10 +62,10 @@ impl PostgresWorkload {
         })
     }
 
-    /// Waits until the tables are there, then starts the workers.
+    /// Creates the tables, then starts the workers.
     ///
     /// # Errors
-    /// Not in time.
+    /// The tables cannot be created within `timeout`.
     pub async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -70,7 +74,7 @@ impl PostgresWorkload {
     ) -> Result<Workers> {
         lifecycle::reach("postgres", timeout, &running, || async {
             let client = self.connect().await.map_err(with_cause)?;
-            self.make_tables(&client).await.map_err(with_cause)
+            self.create_tables(&client).await.map_err(with_cause)
         })
         .await?;
         recorder.expect(OperationGroup::postgres_reads());
@@ -88,8 +92,8 @@ impl PostgresWorkload {
         Ok(workers)
     }
 
-    /// Makes what is missing, in one transaction.
-    async fn make_tables(&self, client: &Client) -> Result<(), tokio_postgres::Error> {
+    /// Creates missing tables, in one transaction.
+    async fn create_tables(&self, client: &Client) -> Result<(), tokio_postgres::Error> {
         let table = &self.config.table;
         let make = format!(
             "CREATE TABLE IF NOT EXISTS {table} (key text PRIMARY KEY, value text NOT NULL);
@@ -131,12 +135,12 @@ impl PostgresWorkload {
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::Postgres, count: keys.len() as u64 })?;
         if let Err(error) = self.drop_tables().await {
-            tracing::warn!("table {} and those beside it stay: {error:#}", self.config.table);
+            tracing::warn!("table {} and its related tables could not be dropped: {error:#}", self.config.table);
         }
         Ok(())
     }
 
-    /// All rows of the table. One that is gone has none.
+    /// All rows of the table. A missing table counts as empty.
     async fn rows(&self) -> Result<BTreeMap<String, String>> {
         let client = self.connect().await.map_err(with_cause)?;
         let answer = match client.simple_query(&format!("SELECT key, value FROM {}", self.config.table)).await {
@@ -195,7 +199,7 @@ impl Writer {
             Ok(client) => client,
             Err(completion) => return completion,
         };
-        // Both are made of letters, digits, `-` and `:`.
+        // Key and value contain only letters, digits, `-` and `:`.
         let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.workload.config.table);
         let answer = timeout(self.workload.op_timeout, client.batch_execute(&insert)).await;
         self.session.finish(client, answer.map(|answer| answer.map(|()| Reply::PostgresInsert))).await

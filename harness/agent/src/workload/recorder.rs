@@ -1,4 +1,4 @@
-//! Writes the history: to a file, which counts, and to standard output, which does not.
+//! Writes the history to a file, which is authoritative, and a best-effort copy to stdout.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -13,10 +13,10 @@ use anyhow::{Context, Result};
 use gauntlet_core::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
 use serde_json::{Value, json};
 
-/// How many lines may wait for a slow reader of standard output before further ones are dropped for it.
+/// Number of lines buffered for a slow stdout reader. Further lines are dropped from the copy.
 const STREAM_LAG: usize = 4096;
 
-/// What an operation came to.
+/// The result of an operation.
 #[derive(Debug)]
 pub struct Completion {
     pub outcome: Outcome,
@@ -29,7 +29,7 @@ impl Completion {
         Self { outcome: Outcome::Ok, reply: Some(reply), error: None }
     }
 
-    /// Nobody accepted the connection.
+    /// The connection was refused.
     pub fn refused(error: impl Into<String>) -> Self {
         Self { outcome: Outcome::Refused, reply: None, error: Some(error.into()) }
     }
@@ -38,7 +38,7 @@ impl Completion {
         Self { outcome: Outcome::Failed, reply: None, error: Some(error.into()) }
     }
 
-    /// The server ended the connection before it had answered.
+    /// The server closed the connection before responding.
     pub fn cut(error: impl Into<String>) -> Self {
         Self { reply: Some(Reply::Cut), ..Self::unknown(error) }
     }
@@ -55,7 +55,7 @@ pub struct Recorder {
     began: Instant,
     began_us: u64,
     next_id: AtomicU64,
-    /// Gone once a write failed: what came after a line that was cut off would make the whole history unreadable.
+    /// `None` after a failed write: appending to a truncated line would make the whole history unreadable.
     file: Mutex<Option<File>>,
     stream: Option<SyncSender<String>>,
     dropped: Arc<AtomicU64>,
@@ -99,20 +99,20 @@ impl Tally {
 }
 
 impl Recorder {
-    /// Begins a new file in `folder`, next to those of earlier lives of this client.
+    /// Creates a new history file in `folder`, next to those of earlier instances of this client.
     ///
     /// # Errors
-    /// The folder or the file cannot be made.
+    /// The folder or the file cannot be created.
     pub fn create(folder: &Path, client: &str, stream: bool) -> Result<Self> {
         let began_us = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
         let client = format!("{client}-{:x}", began_us / 1000);
-        std::fs::create_dir_all(folder).with_context(|| format!("{} could not be made", folder.display()))?;
+        std::fs::create_dir_all(folder).with_context(|| format!("{} could not be created", folder.display()))?;
         let path = folder.join(format!("{client}.jsonl"));
         let file = OpenOptions::new()
             .create_new(true)
             .append(true)
             .open(&path)
-            .with_context(|| format!("the history {} could not be begun", path.display()))?;
+            .with_context(|| format!("the history {} could not be created", path.display()))?;
         let dropped = Arc::new(AtomicU64::new(0));
         Ok(Self {
             client,
@@ -127,12 +127,12 @@ impl Recorder {
         })
     }
 
-    /// Unique among all clients and their lives.
+    /// The client's id, unique across clients and restarts.
     pub fn client(&self) -> &str {
         &self.client
     }
 
-    /// Counts a group from now on, which has not begun yet: whoever awaits successes must not take it for absent.
+    /// Registers a group before its first operation, so that callers waiting for successes do not overlook it.
     pub fn expect(&self, group: OperationGroup) {
         self.tallies.lock().unwrap_or_else(PoisonError::into_inner).groups.entry(group).or_default();
     }
@@ -170,7 +170,7 @@ impl Recorder {
         self.write(&Entry::Observe { client: self.client.clone(), at: self.now(), seen })
     }
 
-    /// All that this client ever recorded, in this life and in earlier ones, as text.
+    /// Everything that this client has recorded, across restarts, as text.
     ///
     /// # Errors
     /// A file that cannot be read.
@@ -188,22 +188,22 @@ impl Recorder {
         for path in paths {
             let part =
                 std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
-            // A line that a killed process left unfinished tells nothing.
+            // Drop a partial last line left by a killed process.
             let whole = part.rfind('\n').map_or(0, |end| end + 1);
             text.push_str(&part[..whole]);
         }
         Ok(text)
     }
 
-    /// As [`Recorder::text`], put together.
+    /// [`Recorder::text`], parsed.
     ///
     /// # Errors
-    /// A file that cannot be read, or is no history.
+    /// A file cannot be read or parsed.
     pub fn history(&self) -> Result<History> {
         Ok(History::parse(&self.text()?)?)
     }
 
-    /// Counters, for people and for whoever waits for the workload to get going.
+    /// Operation counters, for users and for callers that wait for the workload to make progress.
     pub fn status(&self) -> Value {
         let tallies = self.tallies.lock().unwrap_or_else(PoisonError::into_inner);
         let groups: BTreeMap<_, _> =
@@ -246,7 +246,7 @@ impl Recorder {
     }
 }
 
-/// A thread of its own, because a reader that does not read blocks the writer.
+/// Copies lines to stdout on a separate thread, since a stalled reader blocks the writer.
 fn copy_to_stdout(dropped: Arc<AtomicU64>) -> SyncSender<String> {
     let (sender, lines) = sync_channel::<String>(STREAM_LAG);
     std::thread::spawn(move || {
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn history_spans_the_lives_of_a_client() {
+    fn history_spans_client_restarts() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("c-0.jsonl"), "{\"kind\":\"invoke\",\"client\":\"c-0\",\"process\":0,\"id\":1,\"at\":{\"mono_us\":1,\"wall_us\":1},\"op\":{\"type\":\"http_probe\",\"target\":\"t\"}}\n{\"kind\":\"comp").unwrap();
         let recorder = Recorder::create(folder.path(), "c", false).unwrap();

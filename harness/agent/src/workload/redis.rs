@@ -1,7 +1,7 @@
-//! Unique values under unique keys, on every shard of a Redis Cluster (or on a single server).
+//! The Redis workload: writes unique values to unique keys on every shard of a Redis Cluster, or on a single server.
 //!
-//! Every shard has workers of its own, so that one that is down does not keep the others from being measured. Workers
-//! that write plainly and workers that follow each write by `WAIT` are apart.
+//! Each shard has its own workers, so that a failed shard does not block measuring the others. Plain writes and writes
+//! followed by `WAIT` use separate workers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::lifecycle;
 use crate::redis_link::{RedisSettings, Timeouts};
 use crate::settings::env;
 
-/// How often one write may be sent on to another node.
+/// Maximum number of redirects per write.
 const REDIRECTS: u32 = 3;
 
 pub struct RedisWorkload {
@@ -37,7 +37,7 @@ impl RedisWorkload {
     /// Takes the servers from the environment.
     ///
     /// # Errors
-    /// Bad settings.
+    /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
         let settings = RedisSettings::from_env(env)?;
         ensure!(
@@ -60,7 +60,7 @@ impl RedisWorkload {
     /// Waits until every slot has an owner, then starts the workers.
     ///
     /// # Errors
-    /// Not in time.
+    /// Some slots have no owner after `timeout`.
     pub async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -160,19 +160,19 @@ impl Writer {
         }
         let mut owner = self.workload.router.owner(slot);
         for _ in 0..=REDIRECTS {
-            let Some(node) = owner else { return Completion::failed(format!("nobody owns slot {slot}")) };
+            let Some(node) = owner else { return Completion::failed(format!("no node owns slot {slot}")) };
             match self.attempt(&node, &pipeline).await {
                 Attempt::Done(completion) => return completion,
                 Attempt::Moved(to) => owner = Some(to),
             }
         }
-        Completion::failed(format!("sent on more than {REDIRECTS} times"))
+        Completion::failed(format!("redirected more than {REDIRECTS} times"))
     }
 
     async fn attempt(&mut self, node: &str, pipeline: &Pipeline) -> Attempt {
         if let Err(error) = self.connect(node).await {
             self.workload.router.mark_stale();
-            // Connecting failed, so the write never left.
+            // Connecting failed, so the write was never sent.
             return Attempt::Done(Completion::failed(format!("{error:#}")));
         }
         let Some((_, connection)) = &mut self.connection else {
@@ -186,7 +186,7 @@ impl Writer {
         };
         match &answer {
             Attempt::Done(completion) if completion.outcome == Outcome::Ok => {}
-            // An answer that is a refusal came over a connection that works.
+            // A redirect shows that the connection works, so keep it.
             Attempt::Moved(_) => self.workload.router.mark_stale(),
             Attempt::Done(completion) => {
                 self.workload.router.mark_stale();
@@ -212,7 +212,7 @@ enum Attempt {
     Moved(String),
 }
 
-/// What the answers to `SET` and perhaps `WAIT` amount to.
+/// Maps the replies to `SET` and the optional `WAIT` to an outcome.
 fn judge(values: Vec<Value>) -> Attempt {
     let mut values = values.into_iter().map(Value::extract_error);
     match values.next() {
@@ -231,7 +231,7 @@ fn judge(values: Vec<Value>) -> Attempt {
 fn refused(error: &RedisError) -> Attempt {
     match (error.kind(), error.redirect_node()) {
         (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),
-        // The server said that it did not do it.
+        // The server rejected the write.
         (ErrorKind::Server(_) | ErrorKind::Extension, _) => Attempt::Done(Completion::failed(error.to_string())),
         _ => Attempt::Done(Completion::unknown(error.to_string())),
     }

@@ -12,11 +12,11 @@ use tokio::time::Instant;
 use super::recorder::Recorder;
 use super::router::Router;
 
-/// Keys asked for at a time.
+/// Number of keys per pipeline.
 const BATCH: usize = 200;
 
-/// Reads every key of the history, and every other key that looks as if this life of the client had written it, trying
-/// again until `timeout`.
+/// Reads every key in the history, and any other key that matches this client instance's pattern. Retries until
+/// `timeout`.
 ///
 /// # Errors
 /// Some could not be read in time; the history then holds a failed dump.
@@ -40,17 +40,17 @@ async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: 
         check(deadline, || {
             format!("{} of {} keys could not be read back; last seen: {last}", left.len(), written.len())
         })?;
-        if let Err(error) = round(router, recorder, &mut left, &mut count).await {
+        if let Err(error) = read_remaining(router, recorder, &mut left, &mut count).await {
             last = format!("{error:#}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
-    // Of this life only: what another life wrote may be in a history that is gone.
+    // Only this instance's keys: an earlier instance's history may be gone.
     let pattern = format!("{prefix}:{}:*", recorder.client());
     loop {
-        match strangers(router, &pattern, &written).await {
-            Ok(strangers) => {
-                for (key, value) in strangers {
+        match unexpected_keys(router, &pattern, &written).await {
+            Ok(unexpected_keys) => {
+                for (key, value) in unexpected_keys {
                     recorder.observe(Observation::RedisValue { key, value })?;
                     count += 1;
                 }
@@ -81,8 +81,13 @@ fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
         .collect())
 }
 
-/// Reads what is left from whoever owns it now. What a node does not give is left for the next round.
-async fn round(router: &Router, recorder: &Recorder, left: &mut BTreeSet<String>, count: &mut u64) -> Result<()> {
+/// Reads the remaining keys from their current owners. Keys that cannot be read remain for the next attempt.
+async fn read_remaining(
+    router: &Router,
+    recorder: &Recorder,
+    left: &mut BTreeSet<String>,
+    count: &mut u64,
+) -> Result<()> {
     router.refresh().await?;
     let mut by_owner: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let mut ownerless = None;
@@ -92,13 +97,13 @@ async fn round(router: &Router, recorder: &Recorder, left: &mut BTreeSet<String>
             None => ownerless = Some(slot_of(key)),
         }
     }
-    let mut trouble = ownerless.map(|slot| anyhow::anyhow!("nobody owns slot {slot}"));
+    let mut last_error = ownerless.map(|slot| anyhow::anyhow!("no node owns slot {slot}"));
     for (owner, keys) in by_owner {
         if let Err(error) = read_from(router, recorder, &owner, &keys, left, count).await {
-            trouble = Some(error);
+            last_error = Some(error);
         }
     }
-    trouble.map_or(Ok(()), Err)
+    last_error.map_or(Ok(()), Err)
 }
 
 async fn read_from(
@@ -110,7 +115,7 @@ async fn read_from(
     count: &mut u64,
 ) -> Result<()> {
     let mut connection = router.connect(owner).await?;
-    let mut trouble = None;
+    let mut last_error = None;
     for batch in keys.chunks(BATCH) {
         let mut pipeline = redis::pipe();
         pipeline.ignore_errors();
@@ -121,7 +126,7 @@ async fn read_from(
         let values = connection
             .req_packed_commands(&pipeline, 0, batch.len())
             .await
-            .with_context(|| format!("{owner} does not give its values"))?;
+            .with_context(|| format!("reading values from {owner} failed"))?;
         for (key, value) in batch.iter().zip(values) {
             match value.extract_error().and_then(|value| Ok(Option::<String>::from_redis_value(value)?)) {
                 Ok(value) => {
@@ -129,36 +134,38 @@ async fn read_from(
                     left.remove(key);
                     *count += 1;
                 }
-                Err(error) => trouble = Some(error),
+                Err(error) => last_error = Some(error),
             }
         }
     }
-    match trouble {
+    match last_error {
         None => Ok(()),
-        Some(error) => Err(error).with_context(|| format!("{owner} does not give some of its values")),
+        Some(error) => Err(error).with_context(|| format!("reading some values from {owner} failed")),
     }
 }
 
 /// Keys that fit the pattern and were never written.
-async fn strangers(
+async fn unexpected_keys(
     router: &Router,
     pattern: &str,
     written: &BTreeSet<String>,
 ) -> Result<Vec<(String, Option<String>)>> {
     router.refresh().await?;
     let map = router.map();
-    let mut strangers = Vec::new();
+    let mut unexpected_keys = Vec::new();
     for owner in map.shards().keys() {
         let mut connection = router.connect(owner).await?;
         let mut cursor = 0_u64;
         loop {
             let mut scan = redis::cmd("SCAN");
             scan.arg(cursor).arg("MATCH").arg(pattern).arg("COUNT").arg(1000);
-            let (next, keys): (u64, Vec<String>) =
-                scan.query_async(&mut connection).await.with_context(|| format!("{owner} does not list its keys"))?;
+            let (next, keys): (u64, Vec<String>) = scan
+                .query_async(&mut connection)
+                .await
+                .with_context(|| format!("scanning the keys of {owner} failed"))?;
             for key in keys.into_iter().filter(|key| !written.contains(key)) {
                 let value: Value = redis::cmd("GET").arg(&key).query_async(&mut connection).await?;
-                strangers.push((key, Option::from_redis_value(value)?));
+                unexpected_keys.push((key, Option::from_redis_value(value)?));
             }
             cursor = next;
             if cursor == 0 {
@@ -166,5 +173,5 @@ async fn strangers(
             }
         }
     }
-    Ok(strangers)
+    Ok(unexpected_keys)
 }

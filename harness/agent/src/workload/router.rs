@@ -1,8 +1,8 @@
-//! Who owns which slot of a Redis Cluster, kept current while nodes come and go.
+//! The slot map of a Redis Cluster, kept current as nodes fail and return.
 //!
-//! The workload routes by itself, over connections of the redis crate, because it must know of every attempt whether
-//! it reached a node, and must have `WAIT` on the connection that wrote: a cluster client that retries and redirects
-//! on its own tells neither.
+//! The workload does its own routing over plain connections of the redis crate. It must know whether each attempt
+//! reached a node, and must send `WAIT` on the connection that wrote. A cluster client that retries and redirects
+//! internally guarantees neither.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::redis_link::{RedisSettings, Timeouts};
 
-/// How long to wait, once one node has answered, for others that may know better.
+/// How long to wait after the first response for nodes that may have a newer view.
 const STRAGGLERS: Duration = Duration::from_millis(300);
 
 /// Slots `from..=to` and the node that owns them, as `host:port`.
@@ -30,7 +30,7 @@ pub struct Range {
     pub owner: String,
 }
 
-/// A view of who owns what; a later configuration has the greater epoch.
+/// One view of slot ownership. A newer configuration has a greater epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SlotMap {
     pub epoch: u64,
@@ -63,13 +63,13 @@ pub struct Router {
     timeouts: Timeouts,
     map: Arc<Mutex<SlotMap>>,
     stale: Arc<Notify>,
-    /// Connections for asking who owns what: a handshake with every node at every look would weigh on them.
-    asking: Arc<Mutex<HashMap<String, MultiplexedConnection>>>,
+    /// Cached connections for slot queries, to avoid a handshake with every node on each refresh.
+    query_connections: Arc<Mutex<HashMap<String, MultiplexedConnection>>>,
 }
 
 impl Router {
     pub fn new(settings: RedisSettings, timeouts: Timeouts) -> Self {
-        Self { settings, timeouts, map: Arc::default(), stale: Arc::default(), asking: Arc::default() }
+        Self { settings, timeouts, map: Arc::default(), stale: Arc::default(), query_connections: Arc::default() }
     }
 
     pub fn map(&self) -> SlotMap {
@@ -80,15 +80,15 @@ impl Router {
         self.map.lock().unwrap_or_else(PoisonError::into_inner).owner(slot).map(str::to_owned)
     }
 
-    /// Somebody saw that the map is out of date.
+    /// Marks the map as stale, which triggers a refresh.
     pub fn mark_stale(&self) {
         self.stale.notify_one();
     }
 
-    /// Asks every node that is known and takes the view of the latest epoch.
+    /// Queries every known node and takes the view with the latest epoch.
     ///
     /// # Errors
-    /// Nobody answers with a view that has owners.
+    /// No node returns a slot map.
     pub async fn refresh(&self) -> Result<()> {
         if !self.settings.is_cluster() {
             let range = Range { from: 0, to: u16::MAX, owner: single_address(&self.settings.url)? };
@@ -99,7 +99,7 @@ impl Router {
         nodes.extend(self.map().ranges.into_iter().map(|range| range.owner));
         nodes.sort();
         nodes.dedup();
-        let mut asked: FuturesUnordered<_> = nodes.iter().map(|node| self.ask(node)).collect();
+        let mut asked: FuturesUnordered<_> = nodes.iter().map(|node| self.query_slots(node)).collect();
         let mut last = String::from("no node is known");
         let mut best: Option<SlotMap> = None;
         let mut until = Instant::now() + self.timeouts.connect + self.timeouts.response;
@@ -116,7 +116,7 @@ impl Router {
                 Err(error) => last = format!("{error:#}"),
             }
         }
-        let Some(map) = best else { bail!("no node tells who owns the slots; last seen: {last}") };
+        let Some(map) = best else { bail!("no node returned a slot map; last seen: {last}") };
         let mut current = self.map.lock().unwrap_or_else(PoisonError::into_inner);
         if rank(&map) >= (current.epoch, 0) {
             *current = map;
@@ -135,15 +135,15 @@ impl Router {
             if let Err(error) = self.refresh().await {
                 tracing::warn!("{error:#}");
             }
-            // Many workers see the same thing at once; one look serves them all.
+            // Many workers report the same change at once. One refresh serves them all.
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
 
-    /// A connection of one's own to a node.
+    /// Opens a dedicated connection to a node.
     ///
     /// # Errors
-    /// It cannot be had in time; nothing was sent.
+    /// Connecting failed or timed out. Nothing was sent.
     pub async fn connect(&self, node: &str) -> Result<MultiplexedConnection> {
         let client = self.settings.client(self.settings.node(node)?)?;
         let config = AsyncConnectionConfig::new()
@@ -157,23 +157,25 @@ impl Router {
         }
     }
 
-    async fn ask(&self, node: &str) -> Result<SlotMap> {
-        let known = self.asking.lock().unwrap_or_else(PoisonError::into_inner).remove(node);
+    async fn query_slots(&self, node: &str) -> Result<SlotMap> {
+        let known = self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).remove(node);
         let mut connection = match known {
             Some(connection) => connection,
             None => self.connect(node).await?,
         };
         let mut pipeline = redis::pipe();
         pipeline.cmd("CLUSTER").arg("SLOTS").cmd("CLUSTER").arg("INFO");
-        let (slots, info): (Value, String) =
-            pipeline.query_async(&mut connection).await.with_context(|| format!("{node} does not tell its slots"))?;
-        self.asking.lock().unwrap_or_else(PoisonError::into_inner).insert(node.to_owned(), connection);
+        let (slots, info): (Value, String) = pipeline
+            .query_async(&mut connection)
+            .await
+            .with_context(|| format!("querying the slots of {node} failed"))?;
+        self.query_connections.lock().unwrap_or_else(PoisonError::into_inner).insert(node.to_owned(), connection);
         let host = node.rsplit_once(':').map_or(node, |(host, _)| host);
         Ok(SlotMap { epoch: epoch(&info), ranges: ranges(&slots, host)? })
     }
 }
 
-/// Later epochs are better; among views of one epoch those that cover more.
+/// Ranks views by epoch, then by the number of slots covered.
 fn rank(map: &SlotMap) -> (u64, usize) {
     (map.epoch, map.covered())
 }
@@ -184,23 +186,23 @@ fn epoch(info: &str) -> u64 {
 }
 
 fn single_address(url: &str) -> Result<String> {
-    match url.into_connection_info().context("the redis address cannot be understood")?.addr() {
+    match url.into_connection_info().context("the redis address is invalid")?.addr() {
         ConnectionAddr::Tcp(host, port) | ConnectionAddr::TcpTls { host, port, .. } => Ok(format!("{host}:{port}")),
         other => bail!("{other} is not reached over TCP"),
     }
 }
 
-/// Reads the answer to `CLUSTER SLOTS`. A node that announces no endpoint is where it was asked.
+/// Parses the reply to `CLUSTER SLOTS`. A node that announces no endpoint gets the queried host.
 pub fn ranges(slots: &Value, asked: &str) -> Result<Vec<Range>> {
-    let Value::Array(entries) = slots else { bail!("CLUSTER SLOTS gave no list") };
+    let Value::Array(entries) = slots else { bail!("CLUSTER SLOTS did not return a list") };
     entries.iter().map(|entry| range(entry, asked)).collect()
 }
 
 fn range(entry: &Value, asked: &str) -> Result<Range> {
-    let Value::Array(parts) = entry else { bail!("CLUSTER SLOTS gave an entry that is no list") };
-    ensure!(parts.len() >= 3, "CLUSTER SLOTS gave an entry without owner");
-    let Value::Array(owner) = &parts[2] else { bail!("CLUSTER SLOTS gave an owner that is no list") };
-    ensure!(owner.len() >= 2, "CLUSTER SLOTS gave an owner without port");
+    let Value::Array(parts) = entry else { bail!("CLUSTER SLOTS returned an entry that is not a list") };
+    ensure!(parts.len() >= 3, "CLUSTER SLOTS returned an entry without owner");
+    let Value::Array(owner) = &parts[2] else { bail!("CLUSTER SLOTS returned an owner that is not a list") };
+    ensure!(owner.len() >= 2, "CLUSTER SLOTS returned an owner without port");
     let host = Option::<String>::from_redis_value_ref(&owner[0])?.filter(|host| !host.is_empty() && host != "?");
     let port = u16::from_redis_value_ref(&owner[1])?;
     Ok(Range {
@@ -220,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn owners_come_by_the_endpoint_they_announce_or_where_they_were_asked() {
+    fn owner_is_the_announced_endpoint_or_the_queried_host() {
         let slots = Value::Array(vec![
             entry(0, 99, Value::BulkString(b"a.svc".to_vec()), 1),
             entry(100, 16_383, Value::Nil, 2),

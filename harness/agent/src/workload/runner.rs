@@ -18,7 +18,7 @@ use super::recorder::Recorder;
 use super::redis::RedisWorkload;
 use super::services::ServicesWorkload;
 
-/// The workers of a running workload. One that ends with an error could not go on recording.
+/// The workers of a running workload. A worker returns an error only if it cannot record any more.
 pub type Workers = JoinSet<Result<()>>;
 
 pub enum Workload {
@@ -81,7 +81,7 @@ impl Runner {
         }
     }
 
-    /// Reaches the system and starts the workers. Does nothing where they run.
+    /// Connects to the system and starts the workers. Does nothing if they are already running.
     ///
     /// # Errors
     /// The system could not be reached in time.
@@ -115,26 +115,26 @@ impl Runner {
         }
     }
 
-    /// Lets every operation under way come to its end, and starts no more.
+    /// Waits for in-flight operations to finish, and starts no new ones.
     pub async fn stop(&self) {
         let mut workers = self.workers.lock().await;
         let Some((running, mut set)) = workers.take() else { return };
         running.cancel();
-        let mut trouble = None;
+        let mut worker_error = None;
         while let Some(ended) = set.join_next().await {
             match ended {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => trouble = Some(format!("a worker ended early: {error:#}")),
-                Err(error) => trouble = Some(format!("a worker broke: {error}")),
+                Ok(Err(error)) => worker_error = Some(format!("a worker ended early: {error:#}")),
+                Err(error) => worker_error = Some(format!("a worker crashed: {error}")),
             }
         }
-        self.enter(Phase::Stopped, trouble);
+        self.enter(Phase::Stopped, worker_error);
     }
 
     /// Stops, then reads the final state back into the history.
     ///
     /// # Errors
-    /// It could not be read to its end; the history says so too.
+    /// The final state could not be read completely. The history records this too.
     pub async fn verify(&self) -> Result<()> {
         self.stop().await;
         let _alone = self.workers.lock().await;
@@ -156,12 +156,12 @@ impl Runner {
             }
         }
         if let Some(error) = self.error() {
-            bail!("the final state was read, but the history has a hole: {error}");
+            bail!("the final state was read, but the history is incomplete: {error}");
         }
         Ok(())
     }
 
-    /// Phase, counters, and the last trouble of the workload itself.
+    /// The phase, the counters, and the workload's own last error.
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
         let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
@@ -170,16 +170,16 @@ impl Runner {
         status
     }
 
-    /// What the store says of its peers.
+    /// The store's view of its peers.
     ///
     /// # Errors
-    /// It does not answer, or has no peers that vote.
+    /// The store does not respond, or has no voting peers.
     pub async fn peers(&self) -> Result<Value> {
         match &self.workload {
             Workload::Nats(nats) => nats.peers().await,
             Workload::Etcd(etcd) => Ok(etcd.peers().await),
             Workload::Redis(_) | Workload::Postgres(_) | Workload::Pipeline(_) | Workload::Services(_) => {
-                bail!("this workload uses nothing whose peers vote")
+                bail!("this workload uses no store with voting peers")
             }
         }
     }

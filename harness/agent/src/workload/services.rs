@@ -1,6 +1,7 @@
-//! Asks each Service again and again, as its URL says: over HTTP, HTTP/2, gRPC, a WebSocket or server-sent events, by the protocols of
-//! Redis and NATS, or by connecting. Every other worker keeps its connections. What comes of a request is *ok*, *refused* where nobody
-//! accepted its connection, *failed* where that is certain for another reason, and otherwise *unknown*.
+//! The Services workload: sends requests to each Service continuously, using the protocol of its URL: HTTP, HTTP/2,
+//! gRPC, WebSocket, server-sent events, Redis, NATS or a plain TCP connect. Half of the workers reuse their
+//! connections. A request is *ok*, *refused* if its connection was refused, *failed* if it definitely failed for
+//! another reason, and otherwise *unknown*.
 
 use std::collections::HashMap;
 use std::error::Error as _;
@@ -31,13 +32,13 @@ use super::store_clients::StoreClients;
 use super::streams::{Streams, with_header};
 use crate::{http_client, lifecycle};
 
-/// Requests of one worker that wait for an answer at the same time.
-const UNDER_WAY_AT_MOST: usize = 32;
+/// Maximum number of in-flight requests per worker.
+const MAX_IN_FLIGHT: usize = 32;
 
-/// NetworkPolicies admit a new pod a moment after its start. Whoever is silent for longer is recorded as such.
+/// NetworkPolicies admit a new pod shortly after it starts. Failures after this time are recorded.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
 
-/// Until a connection counts as dead over which nothing comes back.
+/// Time without a response after which a connection counts as dead.
 const SILENT_AT_MOST: Duration = Duration::from_secs(3);
 
 /// Two clients: one that connects for each request, and one that keeps its connections.
@@ -61,12 +62,12 @@ pub struct ServicesWorkload {
     services: Vec<ServiceConfig>,
     http1: Clients,
     http2: Clients,
-    /// For answers without an end.
+    /// The client for streaming responses.
     endless: Client,
     streams: Streams,
     store_clients: StoreClients,
     tls: Tls,
-    /// Connections that are kept, by URL.
+    /// Reused gRPC channels, by URL.
     channels: Mutex<HashMap<String, Channel>>,
     pause: Duration,
     timeout: Duration,
@@ -80,7 +81,7 @@ impl ServicesWorkload {
         let common = |builder: ClientBuilder, protocols: &[&str]| {
             let builder =
                 builder.redirect(Policy::none()).no_proxy().tls_backend_preconfigured(tls.speaking(protocols));
-            // Port 0 leaves that of the URL.
+            // With port 0, the URL's port is used.
             let known = config.services.iter().filter_map(|service| Some((host(&service.url)?, service.address?)));
             known.fold(builder, |builder, (host, address)| builder.resolve(host, SocketAddr::new(address, 0)))
         };
@@ -97,7 +98,7 @@ impl ServicesWorkload {
             channels: Mutex::default(),
             services: config.services.clone(),
             http1: Clients::new(|builder| timed(builder, HTTP1))?,
-            // A request that was given up leaves its connection to others.
+            // A timed-out request leaves its connection in the pool.
             http2: Clients::new(|builder| {
                 timed(builder, HTTP2).http2_prior_knowledge().tcp_user_timeout(SILENT_AT_MOST)
             })?,
@@ -110,7 +111,7 @@ impl ServicesWorkload {
         })
     }
 
-    /// Starts the workers. Whether anybody answers is what they find out.
+    /// Starts the workers, without waiting for the Services to be reachable.
     pub fn start(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
         let mut workers = Workers::new();
         let both = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
@@ -131,16 +132,16 @@ impl ServicesWorkload {
         running: CancellationToken,
     ) -> Result<()> {
         self.admitted(&service).await;
-        // Requests begin at a steady rate, whether or not earlier ones were answered: one that waits for a pod that has gone
-        // does not hide that others answer.
+        // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
+        // hide that other pods respond.
         let mut under_way: Workers = JoinSet::new();
         let mut turns = tokio::time::interval(service.pause_ms.map_or(self.pause, Duration::from_millis));
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while !running.is_cancelled() {
-            while under_way.len() >= UNDER_WAY_AT_MOST {
+            while under_way.len() >= MAX_IN_FLIGHT {
                 ended(under_way.join_next().await)?;
             }
-            under_way.spawn(self.clone().ask(recorder.clone(), process, service.clone(), keeps));
+            under_way.spawn(self.clone().send_request(recorder.clone(), process, service.clone(), keeps));
             turns.tick().await;
             while let Some(end) = under_way.try_join_next() {
                 ended(Some(end))?;
@@ -152,7 +153,7 @@ impl ServicesWorkload {
         Ok(())
     }
 
-    /// Waits until a connection is made, or until it is clear that the requests will have to tell why there is none.
+    /// Waits until a connection succeeds, or for [`ADMITTED_WITHIN`]. After that, the requests record the failures.
     async fn admitted(&self, service: &ServiceConfig) {
         let (never, address) = (CancellationToken::new(), address_of(&service.url, service.address));
         let connect = || TcpStream::connect(address.clone());
@@ -161,7 +162,7 @@ impl ServicesWorkload {
         }
     }
 
-    async fn ask(
+    async fn send_request(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
         process: u32,
@@ -218,8 +219,8 @@ impl ServicesWorkload {
         }
     }
 
-    /// As [`Self::check`], over the connection of the request before, unless that had no answer: whoever is silent may never be
-    /// heard of again, and other pods may serve.
+    /// Like [`Self::check`], but reuses the previous connection unless its request failed: an unresponsive pod may
+    /// never recover, and other pods may be serving.
     async fn check_kept(&self, service: &ServiceConfig) -> Completion {
         let channels = || self.channels.lock().unwrap_or_else(PoisonError::into_inner);
         let known = channels().get(&service.url).cloned();
@@ -233,7 +234,8 @@ impl ServicesWorkload {
         completion
     }
 
-    /// A server without the health protocol has answered, too. One that says that it is unavailable serves nobody.
+    /// A gRPC health check. A server without the health service counts as ok, and one that returns `UNAVAILABLE` as
+    /// failed.
     ///
     /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings ("transparent
     /// retries", gRFC A6). Otherwise no server could shut down without failing calls.
@@ -254,7 +256,7 @@ impl ServicesWorkload {
         };
         match timeout(self.timeout, called).await {
             Ok(Ok(answer)) if answer.get_ref().status() == ServingStatus::NotServing => {
-                Completion::failed("it says NOT_SERVING")
+                Completion::failed("the server reports NOT_SERVING")
             }
             Ok(Ok(_)) => Completion::ok(Reply::GrpcHealth { code: Code::Ok.into() }),
             Ok(Err(status)) if status.source().is_none() && status.code() != Code::Unavailable => {
@@ -287,13 +289,13 @@ impl ServicesWorkload {
     }
 }
 
-/// A request that certainly came to nothing.
+/// The completion of a request that was definitely not served.
 fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'static)>, text: String) -> Completion {
     if is_refusal(causes) { Completion::refused(text) } else { Completion::failed(text) }
 }
 
-/// Where a probe is asked, somebody has answered whatever the status: those of stores say for a while that they are not well, and
-/// serve.
+/// Whether a status counts as success. On a probe endpoint any status does, since stores' probes may report unhealthy
+/// for a while although they serve.
 fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
     match service.expect {
         Some(expected) => status.as_u16() == expected,
@@ -324,10 +326,10 @@ mod tests {
         ServiceConfig { url: format!("grpc://{}", listener.local_addr().unwrap()), ..Default::default() }
     }
 
-    /// Where nothing is slow but the machine.
+    /// A generous timeout, for cases in which only a slow machine causes delay.
     const PATIENT_MS: u64 = 20_000;
 
-    /// What requests to these Services came to, each over a new connection and then twice over one that is kept.
+    /// The outcomes of requests to these Services: one over a new connection, then two over a reused one.
     async fn outcomes(services: &[ServiceConfig], op_timeout_ms: u64) -> Vec<(String, Outcome, Option<String>)> {
         let folder = tempfile::tempdir().unwrap();
         let recorder = Arc::new(Recorder::create(folder.path(), "client", false).unwrap());
@@ -336,7 +338,7 @@ mod tests {
         let workload = Arc::new(workload.unwrap());
         for service in services {
             for keeps in [false, true, true] {
-                workload.clone().ask(recorder.clone(), 0, service.clone(), keeps).await.unwrap();
+                workload.clone().send_request(recorder.clone(), 0, service.clone(), keeps).await.unwrap();
             }
         }
         let attempts = recorder.history().unwrap().attempts;
@@ -382,10 +384,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_request_is_refused_where_nobody_listens_and_unknown_where_nobody_answers() {
+    async fn closed_port_is_refused_and_silent_port_is_unknown() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        // Nobody else gets its port, and nobody listens there.
+        // Bound but not listening, so that no other process can take the port.
         let closed = tokio::net::TcpSocket::new_v4().unwrap();
         closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let (silent_at, closed_at) = (silent.local_addr().unwrap(), closed.local_addr().unwrap());
@@ -408,7 +410,7 @@ mod tests {
         }
     }
 
-    /// Takes one connection over HTTP/2, waits for a request, and says GOAWAY with this code and without having processed any.
+    /// Accepts one HTTP/2 connection, waits for a request, and sends GOAWAY with this code and no processed streams.
     async fn go_away(listener: &tokio::net::TcpListener, code: u8) -> TcpStream {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
         const PREFACE: usize = 24;
@@ -435,10 +437,10 @@ mod tests {
             (vec![internal_error], Outcome::Unknown),
         ] {
             let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
-            let (service, said) = (grpc_at(&bound), codes.clone());
+            let (service, goaway_codes) = (grpc_at(&bound), codes.clone());
             let server = tokio::spawn(async move {
                 let mut open = Vec::new();
-                for code in said {
+                for code in goaway_codes {
                     open.push(go_away(&bound, code).await);
                 }
                 http_server::serve(bound, listener::router(), CancellationToken::new()).await

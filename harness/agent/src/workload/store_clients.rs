@@ -1,5 +1,5 @@
-//! Requests to stores that show that they do their work: a value that is written can be read, a message that is published arrives.
-//! Whoever wants a password first, or only lets read, has answered, too.
+//! Functional checks of stores: a written value can be read, and a published message arrives. A store that requires
+//! authentication or is read-only also counts as responding.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -17,12 +17,13 @@ use uuid::Uuid;
 use super::config::ServiceConfig;
 use super::connection::{address_of, innermost, shortened};
 
-/// What clients write is gone after so many seconds.
+/// TTL of the written keys, in seconds.
 const KEPT_FOR: u64 = 60;
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(3);
 
-/// After so long somebody else is asked: whoever is silent may never be heard of again, and other pods may serve.
+/// Timeout on a reused connection before reconnecting: an unresponsive pod may never recover, and other pods may be
+/// serving.
 const SILENT_AT_MOST: Duration = Duration::from_secs(1);
 
 /// Connections that are kept, by address.
@@ -38,7 +39,7 @@ impl StoreClients {
     /// Writes a value to a Redis and reads it.
     ///
     /// # Errors
-    /// Nobody answers, or what was written is not there.
+    /// The server does not respond, or the written value is missing.
     pub async fn redis(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
         self.redis_at(&address_of(&service.url, service.address), keeps).await
     }
@@ -47,10 +48,10 @@ impl StoreClients {
         over(&self.redis, address, keeps, async || connect_redis(address).await.map(Some), write_and_read).await
     }
 
-    /// Asks a Sentinel for its first primary, and that one as [`Self::redis`] does.
+    /// Queries a Sentinel for its first primary, then checks that primary as [`Self::redis`] does.
     ///
     /// # Errors
-    /// One of both does not answer, or what was written is not there.
+    /// The Sentinel or the primary does not respond, or the written value is missing.
     pub async fn sentinel(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
         let primary = primary(&address_of(&service.url, service.address)).await?;
         self.redis_at(&primary, keeps).await.with_context(|| format!("the primary {primary}"))
@@ -59,7 +60,7 @@ impl StoreClients {
     /// Publishes a message to a NATS server and receives it.
     ///
     /// # Errors
-    /// Nobody answers, or what was published does not arrive.
+    /// The server does not respond, or the published message does not arrive.
     pub async fn nats(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
         let address = address_of(&service.url, service.address);
         let connect = async || connect_nats(&address).await;
@@ -67,8 +68,8 @@ impl StoreClients {
     }
 }
 
-/// Does the work over the connection that is kept or, where there is none that works, a new one. Without a connection the server has
-/// said who it wants.
+/// Runs `work` on the reused connection, or on a new one if none works. `connect` returns `None` if the server requires
+/// authentication, which counts as success.
 async fn over<C: Clone>(
     connections: &Connections<C>,
     address: &str,
@@ -109,7 +110,7 @@ async fn write_and_read(mut connection: MultiplexedConnection) -> Result<()> {
     Ok(())
 }
 
-/// Whether a server that serves others has refused this client.
+/// Whether the error is a redirect or a rejection by a healthy server.
 fn is_answer(error: &RedisError) -> bool {
     use ServerErrorKind::{Ask, Moved, NoPerm, ReadOnly};
     matches!(error.kind(), ErrorKind::Server(Moved | Ask | NoPerm | ReadOnly)) || error.code() == Some("NOAUTH")
@@ -121,7 +122,7 @@ async fn primary(sentinel: &str) -> Result<String> {
     let watched: Vec<HashMap<String, String>> =
         redis::cmd("SENTINEL").arg("MASTERS").query_async(&mut connection).await.context("the Sentinel")?;
     let first = watched.first().context("the Sentinel watches no primary")?;
-    let part = |name: &str| first.get(name).with_context(|| format!("the Sentinel does not tell the {name}"));
+    let part = |name: &str| first.get(name).with_context(|| format!("the Sentinel does not report the {name}"));
     Ok(format!("{}:{}", part("ip")?, part("port")?))
 }
 
@@ -139,7 +140,7 @@ async fn connect_nats(address: &str) -> Result<Option<Client>> {
 }
 
 async fn publish_and_receive(client: Client) -> Result<()> {
-    // It would wait until it is connected again, and others may serve.
+    // The client would block until it reconnects, while other pods may be serving.
     ensure!(client.connection_state() == State::Connected, "the connection is lost");
     let subject = client.new_inbox();
     let mut messages = client.subscribe(subject.clone()).await?;

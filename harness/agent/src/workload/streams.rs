@@ -1,5 +1,5 @@
-//! Connections that last: WebSockets and server-sent events. One that has broken off is opened again at once; only where that does
-//! not work nobody has answered.
+//! Long-lived connections: WebSockets and server-sent events. A broken connection is reopened immediately, and the
+//! operation fails only if that fails.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use super::config::ServiceConfig;
 use super::connection::{Connection, HTTP1, Tls, shortened};
 use crate::event_stream::CONTENT_TYPE as EVENTS;
 
-/// What has arrived is there at once.
+/// Timeout for reading data that has already arrived.
 const AT_HAND: Duration = Duration::from_millis(5);
 
-/// Pieces of a stream that are taken at a time: there may always be more.
+/// Maximum number of chunks read at a time, since a stream may never pause.
 const TAKEN_AT_MOST: usize = 1000;
 
 /// Kept connections by URL, each with one user at a time.
@@ -39,10 +39,10 @@ impl Streams {
         Self { tls, sockets: ReusedConnections::default(), events: ReusedConnections::default() }
     }
 
-    /// Whether a WebSocket answers a ping: the one that is kept, or a new one.
+    /// Pings over the reused WebSocket, or over a new one.
     ///
     /// # Errors
-    /// Why there is none.
+    /// No WebSocket could be opened and pinged.
     pub async fn ping(&self, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
         let open = async || {
             let mut socket = open_socket(&self.tls, service).await?;
@@ -54,7 +54,7 @@ impl Streams {
         }
         let kept = self.sockets.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
-        // Whoever gives up waiting leaves nothing behind that the next one would wait for.
+        // Take the socket out, so that a cancelled call leaves no stuck socket for the next one.
         let mut old = kept.take();
         let is_open = match &mut old {
             Some(socket) => ping(socket).await.is_ok(),
@@ -65,10 +65,10 @@ impl Streams {
         Ok(reply)
     }
 
-    /// Whether a stream of events is open: the one that is kept, or a new one.
+    /// Checks that the reused event stream is open, or opens a new one.
     ///
     /// # Errors
-    /// Why there is none.
+    /// No event stream could be opened.
     pub async fn listen(&self, client: &Client, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
         if !keeps {
             return open_events(client, service).await.map(|_| Reply::EventStream);
@@ -86,7 +86,7 @@ impl Streams {
     }
 }
 
-/// The request with the header that the Service is asked with.
+/// Adds the Service's configured header to a request.
 pub fn with_header(request: RequestBuilder, service: &ServiceConfig) -> RequestBuilder {
     match &service.header {
         Some((name, value)) => request.header(name.as_str(), value.as_str()),
@@ -96,7 +96,7 @@ pub fn with_header(request: RequestBuilder, service: &ServiceConfig) -> RequestB
 
 async fn open_socket(tls: &Tls, service: &ServiceConfig) -> Result<WebSocketStream<Connection>> {
     let connection = tls.connect(service, HTTP1).await?;
-    let request = ClientRequestBuilder::new(service.url.parse().context("the WebSocket's URL is none")?);
+    let request = ClientRequestBuilder::new(service.url.parse().context("the WebSocket's URL is invalid")?);
     let request = match &service.header {
         Some((name, value)) => request.with_header(name, value),
         None => request,
@@ -125,16 +125,16 @@ async fn open_events(client: &Client, service: &ServiceConfig) -> Result<Respons
     let answer = request.send().await.map_err(|error| shortened(&error))?;
     let expected = service.expect.unwrap_or(StatusCode::OK.as_u16());
     if answer.status().as_u16() != expected {
-        bail!("status {} in place of {expected}", answer.status().as_u16());
+        bail!("status {} instead of {expected}", answer.status().as_u16());
     }
     let kind = answer.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     if !kind.starts_with(EVENTS) {
-        bail!("the answer is no stream of events, but `{kind}`");
+        bail!("the response is not an event stream, but `{kind}`");
     }
     Ok(answer)
 }
 
-/// Takes what has come. Whether more may follow.
+/// Drains the data that has arrived. Returns whether the stream is still open.
 async fn is_open(stream: &mut Response) -> bool {
     for _ in 0..TAKEN_AT_MOST {
         match timeout(AT_HAND, stream.chunk()).await {
@@ -170,7 +170,7 @@ mod tests {
         let service = service(format!("ws://{}/", listener.local_addr().unwrap()));
         let opened = Arc::new(AtomicUsize::new(0));
         let count = opened.clone();
-        // Each of them answers twice.
+        // Each connection answers two pings.
         let server = tokio::spawn(async move {
             loop {
                 let (stream, _) = listener.accept().await.unwrap();
@@ -194,11 +194,11 @@ mod tests {
         server.abort();
         let _ = server.await;
         streams.ping(&service, true).await.unwrap();
-        assert!(streams.ping(&service, true).await.is_err(), "nobody listens, and the one that was kept has ended");
+        assert!(streams.ping(&service, true).await.is_err(), "the listener and the reused socket are both closed");
     }
 
     #[tokio::test]
-    async fn only_a_stream_of_events_is_one() {
+    async fn other_responses_are_not_event_streams() {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -237,7 +237,7 @@ mod tests {
             listen(path).await.unwrap();
         }
         assert_eq!(opened.load(Ordering::SeqCst), 1);
-        assert!(listen("page").await.unwrap_err().to_string().contains("no stream of events"));
+        assert!(listen("page").await.unwrap_err().to_string().contains("not an event stream"));
         assert!(listen("none").await.unwrap_err().to_string().contains("status 404"));
     }
 }

@@ -1,5 +1,5 @@
-//! The clients and what checkers make of their histories, against single servers in containers that are stopped, paused
-//! and killed: what kept its data is judged clean, what lost it is found out.
+//! Tests the clients and checkers against single servers in containers that are stopped, paused and killed. A server
+//! that keeps its data is judged clean, and data loss is detected.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const ENOUGH: u64 = 100;
 
 const SOON: Duration = Duration::from_secs(30);
 
-/// Nobody replicates: all writes are plain ones.
+/// There are no replicas, so all writes are plain.
 const NEEDS: Needs = Needs { plain: ENOUGH, waited: 0 };
 
 fn redis_client(server: &Server) -> Workload {
@@ -32,7 +32,7 @@ fn nats_client(server: &Server) -> Workload {
     workload
 }
 
-/// Without such requests the fault was none.
+/// Waits for a failed or unanswered request, which proves that the fault took effect.
 fn await_unanswered(workload: &Workload) {
     let unanswered =
         |status: &serde_json::Value| status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
@@ -77,7 +77,7 @@ pub fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
     server.unpause();
     let history = go_on(&workload);
     assert_redis_kept(&history);
-    assert!(writes::check(&history, NEEDS).unknown > 0, "a server that stands still answers nothing");
+    assert!(writes::check(&history, NEEDS).unknown > 0, "a paused server does not respond");
 }
 
 pub fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
@@ -90,7 +90,7 @@ pub fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
     assert_redis_kept(&go_on(&workload));
 }
 
-pub fn redis_that_kept_its_data_in_memory_is_found_out_when_it_is_killed() {
+pub fn data_loss_of_a_killed_in_memory_redis_is_detected() {
     require_all();
     let server = Server::redis(Data::InMemory);
     let workload = redis_client(&server);
@@ -133,14 +133,14 @@ pub fn nats_that_is_killed_keeps_what_it_acknowledged() {
     assert_nats_kept(&go_on(&workload));
 }
 
-pub fn nats_that_comes_back_without_its_stream_is_found_out() {
+pub fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
     require_all();
     let mut server = Server::nats();
     let workload = nats_client(&server);
     server.kill();
     await_unanswered(&workload);
     server.start_empty();
-    // A stream of that name is there again, and none of what was acknowledged.
+    // Recreates a stream of the same name, without the acknowledged messages.
     drop(AGENT.workload("nats", &server.env(), json!({"client": "other"})));
     let report = nats::check(&go_on(&workload), "GAUNTLET", ENOUGH);
     assert!(report.published.lost >= ENOUGH, "{report:?}");

@@ -1,4 +1,4 @@
-//! The etcd workload against real members, and what the checkers make of its history.
+//! Tests the etcd workload and its checkers against real members.
 
 use std::process::Command;
 use std::time::Duration;
@@ -37,7 +37,7 @@ pub fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     assert_eq!(revisions::check(&history, 100).conclude(), Conclusion::Clean);
 }
 
-/// Waits until so many further requests have had no answer. What the workload then says of itself.
+/// Waits for `more` further unanswered requests, and returns the workload's status.
 fn unanswered(workload: &Workload, more: u64) -> Value {
     let count = |status: &Value| status["unknown"].as_u64().unwrap();
     let before = count(&workload.status());
@@ -47,7 +47,7 @@ fn unanswered(workload: &Workload, more: u64) -> Value {
     })
 }
 
-/// Lets the agent do something with known data.
+/// Runs an `agent dataset` command.
 fn dataset(cluster: &Cluster, words: &[&str]) {
     let output = Command::new(PROGRAM).args(["agent", "dataset"]).args(words).envs(cluster.env()).output().unwrap();
     assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));

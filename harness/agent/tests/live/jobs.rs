@@ -1,4 +1,4 @@
-//! Stand-ins that accept and do jobs, with workers that are killed.
+//! Tests the job queue stand-ins with workers that are killed.
 
 use std::time::{Duration, SystemTime};
 
@@ -13,7 +13,7 @@ fn now_us() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64
 }
 
-/// What becomes of jobs whose worker is killed and started again, while another one goes on.
+/// Kills and restarts one worker while another keeps running, and returns the checkers' report.
 fn after_a_loss(worker: &[(&str, &str)]) -> Report {
     require(&["pg_ctlcluster"]);
     let (database, folder, port) = (Server::start(), tempfile::tempdir().unwrap(), free_port());
@@ -47,7 +47,7 @@ pub fn jobs_of_a_killed_worker_are_done_by_others() {
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
-/// More jobs come than two workers can do at this pace, so that both are at work whenever one is killed.
+/// At this job duration two workers cannot keep up, so both are busy whenever one is killed.
 const BUSY: (&str, &str) = ("JOB_DURATION_MS", "2000");
 
 pub fn jobs_that_were_confirmed_before_the_work_are_found_lost() {
@@ -55,8 +55,8 @@ pub fn jobs_that_were_confirmed_before_the_work_are_found_lost() {
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
 }
 
-/// At this pace the others are always at work, with fewer jobs than a starting worker takes at once: those of the killed one
-/// alone may fill a batch of the usual size.
+/// At this job duration the other workers are always busy, with fewer jobs than a starting worker claims at once. The
+/// killed worker's jobs alone could fill a batch of the default size.
 pub fn jobs_that_a_starting_worker_takes_from_others_are_found_done_twice() {
     let report = after_a_loss(&[("JOB_RESET_AT_START", "true"), ("JOB_DURATION_MS", "500"), ("JOB_BATCH", "256")]);
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
@@ -94,7 +94,7 @@ pub fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     do_jobs("after");
 }
 
-/// Where a listener on that port accepts jobs.
+/// The pipeline settings for a listener on this port.
 fn pipeline(port: u16) -> serde_json::Value {
     let jobs = format!("http://127.0.0.1:{port}/api/v1/jobs");
     json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})

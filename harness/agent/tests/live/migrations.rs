@@ -1,4 +1,4 @@
-//! Stand-ins that migrate a database, of which one is killed in the middle of a step.
+//! Tests the migration stand-in when a run is killed in the middle of a step.
 
 use std::path::Path;
 use std::time::Duration;
@@ -32,11 +32,11 @@ fn after_a_kill(settings: &[(&str, &str)]) -> (Option<i32>, String) {
 pub fn another_run_completes_what_a_killed_one_has_begun() {
     let (code, log) = after_a_kill(&[]);
     assert_eq!(code, Some(0), "{log}");
-    // The first steps were made before.
+    // The first steps were applied by the killed run.
     assert!(!log.contains("step 2 of") && log.contains("step 3 of") && log.contains("step 5 of"), "{log}");
 }
 
-pub fn half_of_a_step_that_stays_is_in_the_way_of_another_run() {
+pub fn half_applied_step_fails_the_next_run() {
     let (code, log) = after_a_kill(&[("MIGRATION_WITHOUT_TRANSACTION", "true")]);
     assert!(code.is_some_and(|code| code != 0) && log.contains("already exists"), "{log}");
 }

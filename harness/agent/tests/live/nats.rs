@@ -1,4 +1,4 @@
-//! The JetStream workload against real servers, and what the checker makes of its history.
+//! Tests the JetStream workload and its checker against real servers.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ pub fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     let (from, to) = (history.attempts[0].invoked.wall_us, history.attempts.last().unwrap().invoked.wall_us);
     let gap = availability::check(&history, from, to, 400, |_| true).overall.longest_gap;
-    assert!(gap.length_us() > 500_000, "nobody was elected, so nothing died: {gap:?}");
+    assert!(gap.length_us() > 500_000, "no election gap, so the leader was not killed: {gap:?}");
 }
 
 pub fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
@@ -32,7 +32,7 @@ pub fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
     let workload = AGENT.workload("nats", &servers.env(), json!({"nats": {"consumer": "taker"}}));
     workload.await_ok(40, Duration::from_secs(20));
     let leader = servers.leader_of("GAUNTLET");
-    // What a leader confirms in its last moments its peers need not know.
+    // Acknowledgements that a leader confirms just before it dies may not have been replicated.
     let from_us = now_us() - 1_000_000;
     servers.kill(leader);
     let unsure = TimeWindow { from_us, to_us: now_us() };

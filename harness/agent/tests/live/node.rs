@@ -1,5 +1,5 @@
-//! The agent of a node over processes that look to it like those of containers: with mounts as the kubelet makes them, in
-//! networks of their own.
+//! Tests the node agent on processes that imitate containers: they have kubelet-style mounts and their own network
+//! namespaces.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use gauntlet_core::node_agent::{Answer, Container, Dialled, Direction, Request, 
 use tempfile::TempDir;
 use test_servers::{Process, await_that, require, strings};
 
-/// What a node may take for something that it does at once.
+/// Timeout for something that should happen immediately.
 const SOON: Duration = Duration::from_secs(20);
 
 /// Two pods on a node, connected.
@@ -61,7 +61,8 @@ impl Node {
         self.folder.path().join(name)
     }
 
-    /// As the kubelet starts one: its termination log comes from a folder that names pod and container.
+    /// Starts a fake container as the kubelet would: its termination log is mounted from a folder that names pod and
+    /// container.
     fn pod(&self, name: &str) -> Pod {
         let uid = self.uid(name);
         let log = self.path(&format!("pods/{uid}/containers/main/0a"));
@@ -77,7 +78,7 @@ impl Node {
         let args = strings(&["--mount", "--net", "--propagation", "private", "sh", "-c", &script]);
         let process = Process::start(name, self.folder.path(), "unshare", &args, &[]);
         let pid = process.id();
-        await_that(&format!("{name} to be in its own place"), SOON, || {
+        await_that(&format!("{name} to have its termination log mounted"), SOON, || {
             let mounts = std::fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();
             if mounts.contains(&format!("/pods/{uid}/")) { Ok(()) } else { Err("it is not".into()) }
         });
@@ -124,7 +125,7 @@ fn run(program: &str, args: &[&str]) {
     assert!(output.status.success(), "{program} {args:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// A wire between the networks of two processes.
+/// Connects the network namespaces of two processes with a veth pair.
 fn connect(a: &Pod, b: &Pod) {
     let [a, b] = [a.pid.to_string(), b.pid.to_string()];
     run("ip", &["link", "add", "eth0", "netns", &a, "type", "veth", "peer", "name", "eth0", "netns", &b]);
@@ -135,7 +136,7 @@ fn connect(a: &Pod, b: &Pod) {
     }
 }
 
-/// As `/proc` shows it.
+/// The process state from `/proc`.
 fn state(pid: i32) -> Option<char> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     stat.rsplit_once(')')?.1.trim_start().chars().next()
@@ -148,8 +149,8 @@ fn await_state(pid: i32, wanted: char) {
     });
 }
 
-/// What was started in the place of a held container does nothing.
-fn stands_still(node: &Node, name: &str) -> Result<(), String> {
+/// Checks that all processes of a held container are stopped.
+fn is_stopped(node: &Node, name: &str) -> Result<(), String> {
     match node.ask(&Request::Look(node.container(name))) {
         Answer::Processes { running: 0, still: 1.. } => Ok(()),
         other => Err(format!("{other:?}")),
@@ -163,7 +164,7 @@ fn has_rules(pod: &Pod) -> bool {
 }
 
 fn await_no_rules(pod: &Pod) {
-    await_that("the rules to be gone", SOON, || if has_rules(pod) { Err("they stand".into()) } else { Ok(()) });
+    await_that("the rules to be gone", SOON, || if has_rules(pod) { Err("they still exist".into()) } else { Ok(()) });
 }
 
 pub fn traffic_is_cut_counted_and_restored() {
@@ -180,7 +181,7 @@ pub fn traffic_is_cut_counted_and_restored() {
     assert_eq!(node.dial("a", "192.0.2.2:8080"), Answer::Dialled(Dialled::Timeout));
     let Answer::Packets { seen, dropped } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(dropped > 0 && seen == dropped, "{seen} {dropped}");
-    // Told again it goes on counting.
+    // Injecting the fault again keeps its counters.
     assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Answer::Done);
     let Answer::Packets { seen: later, .. } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(later >= seen);
@@ -189,10 +190,10 @@ pub fn traffic_is_cut_counted_and_restored() {
     assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Answer::NotInEffect);
     assert!(!has_rules(&b));
     assert!(matches!(node.ask(&Request::Count { id: "cut".into() }), Answer::Failed(_)));
-    assert!(matches!(node.ask(&node.cut("nobody", "192.0.2.1")), Answer::Failed(why) if why.contains("nobody")));
+    assert!(matches!(node.ask(&node.cut("missing", "192.0.2.1")), Answer::Failed(why) if why.contains("missing")));
 }
 
-pub fn what_is_started_in_a_held_container_stands_still_until_it_is_released() {
+pub fn restarted_container_is_stopped_until_released() {
     require_all();
     let node = Node::start(60);
     let mut first = node.pod("a");
@@ -203,8 +204,8 @@ pub fn what_is_started_in_a_held_container_stands_still_until_it_is_released() {
     assert_eq!(node.ask(&Request::Hold(node.container("a"))), Answer::Done);
     assert_eq!(first.process.exit_code(), None, "it was not killed");
     let second = node.pod("a");
-    // What it had begun itself stands still, too.
-    await_that("what was started to stand still", SOON, || stands_still(&node, "a"));
+    // Its child processes are stopped too.
+    await_that("the restarted container to be stopped", SOON, || is_stopped(&node, "a"));
     let released = node.ask(&Request::Release(node.container("a")));
     assert!(matches!(released, Answer::Released { ran_ms: ..10_000 }), "{released:?}");
     assert_eq!(node.ask(&Request::Release(node.container("a"))), Answer::NotInEffect);
@@ -214,22 +215,22 @@ pub fn what_is_started_in_a_held_container_stands_still_until_it_is_released() {
     );
 }
 
-/// A pod whose traffic is cut, and what was started in the place of one that is held.
+/// Returns a pod whose traffic is cut, and the stopped replacement of a held one.
 fn disturbed(node: &Node) -> (Pod, Pod) {
     let (a, mut first) = (node.pod("a"), node.pod("b"));
     assert_eq!(node.ask(&node.cut("a", "192.0.2.1")), Answer::Done);
     assert_eq!(node.ask(&Request::Hold(node.container("b"))), Answer::Done);
     first.process.exit_code();
     let second = node.pod("b");
-    await_that("the second to stand still", SOON, || {
+    await_that("the second to be stopped", SOON, || {
         assert_eq!(node.ask(&Request::Renew), Answer::Done);
-        stands_still(node, "b")
+        is_stopped(node, "b")
     });
-    assert!(has_rules(&a), "undone before its time");
+    assert!(has_rules(&a), "healed too early");
     (a, second)
 }
 
-/// What is undone already is told so: nobody may take a fault that was over for one that lasted.
+/// Faults that are already healed must report `NotInEffect`, so that they are not assumed to have lasted.
 fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
     await_state(second.pid, 'S');
     await_no_rules(a);
@@ -237,24 +238,24 @@ fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
     assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Answer::NotInEffect);
 }
 
-pub fn without_renewal_everything_is_undone() {
+pub fn lease_expiry_heals_all_faults() {
     require_all();
     let node = Node::start(5);
     let (a, second) = disturbed(&node);
     assert_nothing_is_in_effect(&node, &a, &second);
 }
 
-pub fn an_agent_that_was_killed_leaves_nothing_that_the_next_does_not_undo() {
+pub fn next_agent_heals_the_faults_of_a_killed_one() {
     require_all();
     let mut node = Node::start(60);
     let (a, second) = disturbed(&node);
     node.agent.take().unwrap().kill();
-    assert!(has_rules(&a) && matches!(state(second.pid), Some('T' | 'D')), "nothing was left to be undone");
+    assert!(has_rules(&a) && matches!(state(second.pid), Some('T' | 'D')), "no fault was left to heal");
     node.start_agent();
     assert_nothing_is_in_effect(&node, &a, &second);
 }
 
-pub fn told_to_end_it_undoes_everything_first() {
+pub fn sigterm_heals_all_faults_before_exit() {
     require_all();
     let mut node = Node::start(60);
     let (a, second) = disturbed(&node);

@@ -1,4 +1,4 @@
-//! The PostgreSQL workload against real servers, and what the checker makes of its history.
+//! Runs the PostgreSQL workload against real servers and checks its history.
 
 use std::process::Command;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use test_servers::require;
 
 const NEEDS: Needs = Needs { plain: 100, waited: 0 };
 
-pub fn database_that_is_killed_keeps_what_it_committed() {
+pub fn killed_database_keeps_committed_writes() {
     require(&["pg_ctlcluster"]);
     let mut server = Server::start();
     let workload = AGENT.workload("postgres", &server.env(), json!({}));
@@ -23,12 +23,12 @@ pub fn database_that_is_killed_keeps_what_it_committed() {
     let history = workload.verified_history();
     let report = check(&history, NEEDS);
     assert_eq!(report.conclude(0.0), Conclusion::Clean, "{report:?}");
-    assert!(report.failed + report.unknown > 0, "nobody noticed that the server was away");
+    assert!(report.failed + report.unknown > 0, "no operation failed while the server was down");
     assert_eq!(registers::check(&history, 10).conclude(), Conclusion::Clean);
     assert_eq!(transfers::check(&history, 10).conclude(), Conclusion::Clean);
 }
 
-pub fn transfer_that_is_there_in_part_is_found_out() {
+pub fn partial_transfer_is_detected() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
     let capped = "CREATE TABLE gauntlet_accounts (id int PRIMARY KEY, balance bigint NOT NULL);
@@ -43,7 +43,7 @@ pub fn transfer_that_is_there_in_part_is_found_out() {
     assert_eq!(registers::check(&history, 1).conclude(), Conclusion::Clean);
 }
 
-pub fn database_that_begins_anew_is_found_out() {
+pub fn reinitialized_database_is_detected() {
     require(&["pg_ctlcluster"]);
     let mut server = Server::start();
     let workload = AGENT.workload("postgres", &server.env(), json!({}));
@@ -60,7 +60,7 @@ fn run(server: &Server, program: &str, arguments: &[&str]) {
     assert!(output.status.success(), "{program} {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-pub fn known_data_is_gone_once_wiped_and_the_same_once_restored() {
+pub fn dataset_is_wiped_and_restored_unchanged() {
     require(&["pg_ctlcluster"]);
     let (server, folder) = (Server::start(), tempfile::tempdir().unwrap());
     let dump = || -> PostgresDump {
@@ -69,7 +69,7 @@ pub fn known_data_is_gone_once_wiped_and_the_same_once_restored() {
     };
     run(&server, PROGRAM, &["agent", "dataset", "postgres-fill", "--cycle", "1"]);
     let before = dump();
-    assert!(before.ours() > 3, "{before:?}");
+    assert!(before.dataset_len() > 3, "{before:?}");
     let path = folder.path().join("backup");
     let path = path.to_str().unwrap();
     run(&server, "pg_dump", &["--format=custom", "--file", path]);
@@ -85,7 +85,7 @@ pub fn known_data_is_gone_once_wiped_and_the_same_once_restored() {
     assert!(!before.against(&dump()).is_empty(), "data of another cycle counts as the same");
 }
 
-pub fn server_that_does_not_archive_its_log_says_so() {
+pub fn disabled_wal_archiving_is_reported() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
     let moment = AGENT.json(&["dataset", "postgres-moment", "--within-seconds", "1"], &server.env());

@@ -1,4 +1,4 @@
-//! The Redis workload against real servers, and what the checker makes of its history.
+//! Runs the Redis workload against real servers and checks its history.
 
 use std::time::Duration;
 
@@ -33,18 +33,18 @@ pub fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     assert_eq!(availability.groups.len(), 3);
     let mut gaps: Vec<_> = availability.groups.values().map(|group| group.longest_gap.length_us() / 1000).collect();
     gaps.sort_unstable();
-    // Nobody notices a death before the node timeout (1 s here) has passed.
+    // A failure is not detected before the node timeout (1 s here) has passed.
     assert!((1000..15_000).contains(&gaps[2]), "longest gaps per shard in ms: {gaps:?}");
 }
 
-pub fn frozen_primary_that_comes_back_takes_no_confirmed_write_with_it() {
+pub fn thawed_primary_loses_no_confirmed_write() {
     require(&["redis-server", "redis-cli"]);
     let cluster = Cluster::start(3, 1, true);
     let workload = AGENT.workload("redis", &cluster.env(), json!({}));
     workload.await_ok(100, Duration::from_secs(20));
     let victim = (0..6).find(|node| cluster.is_primary(*node)).unwrap();
     cluster.nodes[victim].process.freeze();
-    // Every shard, so the frozen primary's replica took over.
+    // Every shard accepts writes, so the frozen primary's replica took over.
     workload.await_ok(100, Duration::from_secs(30));
     cluster.nodes[victim].process.thaw();
     test_servers::await_that("the old primary follows the new one", Duration::from_secs(20), || {
@@ -58,7 +58,7 @@ pub fn frozen_primary_that_comes_back_takes_no_confirmed_write_with_it() {
     assert!(report.unknown > 0, "a frozen server leaves writes without answer");
 }
 
-pub fn view_tells_links_timeouts_and_what_writes_come_to() {
+pub fn view_reports_links_timeouts_and_writable_slots() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
     let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
@@ -77,7 +77,7 @@ pub fn view_tells_links_timeouts_and_what_writes_come_to() {
     assert!(view["nodes"][primary]["error"].as_str().unwrap().contains("cannot be connected to"), "{view:#}");
 }
 
-pub fn primary_that_forgets_is_found_out() {
+pub fn data_loss_on_primary_is_detected() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 0, false);
     let workload = AGENT.workload("redis", &cluster.env(), json!({}));
@@ -88,7 +88,7 @@ pub fn primary_that_forgets_is_found_out() {
     let history = workload.verified_history();
 
     let report = check(&history, NEEDS);
-    // Nobody replicates, so no WAIT was met, and every write is a plain one.
+    // There are no replicas, so no WAIT was satisfied and every write counts as plain.
     assert_eq!(report.waited.acked, 0);
     assert!(report.plain.lost >= 100, "{:?} of which lost", report.plain);
     let share = report.plain.share_lost().unwrap();
@@ -97,7 +97,7 @@ pub fn primary_that_forgets_is_found_out() {
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
 }
 
-pub fn single_server_works_and_ends_on_term_with_a_summary() {
+pub fn single_server_workload_exits_on_sigterm_with_a_summary() {
     require(&["redis-server"]);
     let redis = Single::start();
     let mut workload = AGENT.workload("redis", &redis.env(), json!({}));
@@ -108,7 +108,7 @@ pub fn single_server_works_and_ends_on_term_with_a_summary() {
     assert!(workload.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", workload.process.log());
 }
 
-pub fn keys_of_an_earlier_client_of_the_same_name_are_no_phantoms_but_a_strange_one_is() {
+pub fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
     require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let needs = Needs { plain: 20, waited: 0 };
@@ -126,7 +126,7 @@ pub fn keys_of_an_earlier_client_of_the_same_name_are_no_phantoms_but_a_strange_
     assert!(matches!(&report.phantoms[..], [Anomaly::Phantom { .. }]), "{report:?}");
 }
 
-pub fn lost_server_makes_a_final_state_that_cannot_be_read_not_a_loss() {
+pub fn unreadable_final_state_is_not_data_loss() {
     require(&["redis-server"]);
     let mut redis = Single::start();
     let workload = AGENT.workload("redis", &redis.env(), json!({"verify_timeout_ms": 1500}));

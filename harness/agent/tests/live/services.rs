@@ -11,7 +11,7 @@ use test_servers::{Process, await_that, free_port, require, strings};
 
 const SOON: Duration = Duration::from_secs(20);
 
-pub fn plain_stores_answer_while_they_are_there() {
+pub fn plain_stores_respond_while_running() {
     require(&["redis-server", "redis-cli", "nats-server"]);
     let (mut redis, nats) = (Single::start(), Nats::single());
     let nats_url = nats.env().into_iter().find(|(name, _)| name == "NATS_URL").unwrap().1;
@@ -21,7 +21,7 @@ pub fn plain_stores_answer_while_they_are_there() {
     ]);
     let workload = AGENT.workload("services", &[], json!({"services": services}));
     workload.await_ok(50, SOON);
-    // Who wants a password has answered.
+    // An authentication error counts as a response.
     redis.cli(&["CONFIG", "SET", "requirepass", "secret"]);
     workload.await_ok(50, SOON);
     redis.process.kill();

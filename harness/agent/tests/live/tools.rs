@@ -14,13 +14,13 @@ fn nats(servers: &Nats, args: &[&str]) -> Output {
     Command::new(PROGRAM).arg("nats").args(servers.options()).args(args).output().unwrap()
 }
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
 fn info(servers: &Nats, stream: &str) -> serde_json::Value {
     let output = nats(servers, &["stream", "info", stream]);
-    assert!(output.status.success(), "{}", said(&output));
+    assert!(output.status.success(), "{}", output_text(&output));
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
@@ -34,16 +34,16 @@ fn backup_and_restore(servers: &Nats) {
     let path = path.to_str().unwrap();
 
     let saved = nats(servers, &["stream", "backup", "GAUNTLET", path]);
-    assert!(saved.status.success(), "{}", said(&saved));
+    assert!(saved.status.success(), "{}", output_text(&saved));
     assert!(Path::new(path).join("backup.json").is_file());
 
     let there = nats(servers, &["stream", "restore", "GAUNTLET", path]);
-    assert!(!there.status.success(), "a stream that is there was restored over");
+    assert!(!there.status.success(), "the restore overwrote an existing stream");
 
     assert!(nats(servers, &["stream", "rm", "GAUNTLET", "--force"]).status.success());
-    assert!(!said(&nats(servers, &["stream", "ls"])).contains("GAUNTLET"));
+    assert!(!output_text(&nats(servers, &["stream", "ls"])).contains("GAUNTLET"));
     let restored = nats(servers, &["stream", "restore", "GAUNTLET", path]);
-    assert!(restored.status.success(), "{}", said(&restored));
+    assert!(restored.status.success(), "{}", output_text(&restored));
     let after = info(servers, "GAUNTLET");
     for part in ["messages", "first_seq", "last_seq"] {
         assert_eq!(after["state"][part], before["state"][part], "{part}");
@@ -61,13 +61,13 @@ pub fn stream_comes_back_from_its_backup_on_a_cluster_with_tls() {
     backup_and_restore(&Nats::cluster(3));
 }
 
-pub fn backup_of_a_stream_that_is_not_there_fails_and_says_so() {
+pub fn backup_of_a_missing_stream_fails_with_a_message() {
     require(&["nats-server"]);
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("x");
     let output = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
     assert_eq!(output.status.code(), Some(1));
-    assert!(said(&output).contains("stream not found"), "{}", said(&output));
+    assert!(output_text(&output).contains("stream not found"), "{}", output_text(&output));
     assert!(!path.join("backup.json").exists());
 }
 
@@ -94,17 +94,17 @@ pub fn scripts_make_streams_consumers_and_buckets_and_use_them() {
         ("kv ls settings", true, "colour\n"),
         ("kv del settings colour -f", true, ""),
         ("kv get settings colour", false, "not found"),
-        ("request nobody hello", false, "no responders"),
+        ("request unserved hello", false, "no responders"),
         ("kv history settings colour", false, "--cluster kind"),
         ("bench orders.new", false, "--cluster kind"),
     ] {
         let output = nats(&servers, &command.split(' ').collect::<Vec<_>>());
-        assert_eq!(output.status.success(), succeeds, "{command}: {}", said(&output));
-        assert!(said(&output).contains(says), "{command}: {}", said(&output));
+        assert_eq!(output.status.success(), succeeds, "{command}: {}", output_text(&output));
+        assert!(output_text(&output).contains(says), "{command}: {}", output_text(&output));
     }
 }
 
-/// As the test of the NATS chart does.
+/// Mirrors the test of the NATS Helm chart.
 pub fn a_request_is_answered_through_a_context() {
     require(&["nats-server"]);
     let (servers, folder) = (Nats::single(), tempfile::tempdir().unwrap());
@@ -114,7 +114,7 @@ pub fn a_request_is_answered_through_a_context() {
     let reply = strings(&["nats", "--context=default", "reply", "--echo", "echo"]);
     let _reply = Process::start("reply", folder.path(), PROGRAM, &reply, &env);
     await_that("an answer", Duration::from_secs(10), || {
-        let answer = said(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
+        let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
         if answer == "hi\n" { Ok(()) } else { Err(answer) }
     });
 }
@@ -136,7 +136,7 @@ pub fn server_under_another_name_is_not_trusted() {
     assert!(error.contains("certificate not valid for name"), "{error}");
 }
 
-pub fn bad_command_line_is_told_apart_from_failure() {
+pub fn usage_errors_and_failures_have_different_exit_codes() {
     for (args, wanted, code) in [
         (&["workload", "reddis"][..], "redis", 2),
         (&["nonsense"][..], "unrecognized subcommand", 2),
@@ -145,11 +145,11 @@ pub fn bad_command_line_is_told_apart_from_failure() {
     ] {
         let output = Command::new(PROGRAM).args(args).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{args:?}");
-        assert!(said(&output).contains(wanted), "{args:?}: {}", said(&output));
+        assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
     }
 }
 
-pub fn workload_goes_on_and_ends_well_though_nobody_reads_its_output() {
+pub fn workload_survives_closed_stdout() {
     require(&["redis-server"]);
     let redis = test_servers::redis::Single::start();
     let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
@@ -192,7 +192,7 @@ pub fn http_works_where_there_are_no_certificate_authorities() {
         .env("SSL_CERT_DIR", &nowhere)
         .output()
         .unwrap();
-    assert!(said(&asked).contains("no workload answers"), "{}", said(&asked));
+    assert!(output_text(&asked).contains("no workload answers"), "{}", output_text(&asked));
 }
 
 pub fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
@@ -211,7 +211,7 @@ pub fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
     assert_eq!(listener.terminate(), Some(0), "{}", listener.log());
 }
 
-pub fn listener_in_place_of_a_job_ends_at_once() {
+pub fn listener_in_place_of_a_job_exits_immediately() {
     let output = Command::new(PROGRAM).args(["listener", "80", "--ends"]).output().unwrap();
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
 }

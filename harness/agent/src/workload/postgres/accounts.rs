@@ -1,6 +1,6 @@
 //! Accounts whose sum is constant: amounts are moved between two of them in transactions of several statements, under locks of both rows.
 //!
-//! The client computes the new balances itself, so that a transfer needs its locks and has to be there as a whole.
+//! The client computes the new balances itself, so a transfer is only correct if its locks hold and it is atomic.
 
 use std::sync::Arc;
 
@@ -15,13 +15,14 @@ use super::registers::number;
 use super::session::Session;
 use crate::workload::recorder::{Completion, Recorder};
 
-/// Few enough for transfers to meet.
+/// Few enough that transfers conflict.
 pub const ACCOUNTS: u32 = 8;
 
-/// What each of them begins with.
+/// The initial balance of each account.
 pub const BALANCE: i64 = 1000;
 
-/// A server that is cut off does not hear that its client has given up: the locks must not stay for longer than this, in milliseconds.
+/// `idle_in_transaction_session_timeout`, in milliseconds. A partitioned server does not notice that its client is
+/// gone, and would keep the locks.
 const IDLE_AT_MOST_MS: u64 = 5000;
 
 /// One sequential worker.
@@ -32,7 +33,7 @@ pub struct AccountWorker {
     session: Session,
 }
 
-/// An amount on its way between two accounts, which are never the same.
+/// A transfer between two different accounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Transfer {
     from: u32,
@@ -41,7 +42,7 @@ struct Transfer {
 }
 
 impl Transfer {
-    /// The `number`th transfer of a worker. Together they lead from each account to each other one.
+    /// The `number`th transfer of a worker. The sequence covers every ordered pair of accounts.
     fn of(process: u32, number: u32) -> Self {
         let from = number.wrapping_add(process) % ACCOUNTS;
         let distance = 1 + (number / ACCOUNTS) % (ACCOUNTS - 1);
@@ -97,11 +98,11 @@ impl AccountWorker {
     }
 }
 
-/// Does a transfer as a whole, or leaves the connection without a transaction.
+/// Commits a transfer, or rolls it back on error.
 async fn carry_out(client: &Client, table: &str, transfer: Transfer) -> Result<(), Error> {
     let done = statements(client, table, transfer).await;
     if done.is_err() {
-        // Where the connection is lost, so is the transaction.
+        // If the connection is lost, the server aborts the transaction anyway.
         let _ = client.batch_execute("ROLLBACK").await;
     }
     done
@@ -113,7 +114,7 @@ async fn statements(client: &Client, table: &str, transfer: Transfer) -> Result<
         "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = {IDLE_AT_MOST_MS}"
     );
     client.batch_execute(&begin).await?;
-    // Always in the same order, so that no two transfers wait for each other.
+    // Lock in a fixed order, to avoid deadlocks.
     let (mut from_has, mut to_has) = (0, 0);
     for account in [from.min(to), from.max(to)] {
         let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");

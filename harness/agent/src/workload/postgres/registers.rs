@@ -1,4 +1,4 @@
-//! A register: a value that is written again and again, and read meanwhile over another connection.
+//! A register: a value that is overwritten repeatedly and read concurrently over another connection.
 
 use std::sync::Arc;
 
@@ -12,10 +12,11 @@ use super::PostgresWorkload;
 use super::session::Session;
 use crate::workload::recorder::{Completion, Recorder};
 
-/// After so many reads they get a new connection, as those of programs that start: a Service may lead it elsewhere.
+/// The reader reconnects after this many reads, like a newly started client, since the Service may route it to another
+/// server.
 const READS_OF_A_CONNECTION: u64 = 5;
 
-/// A register with a writer and a reader, who do not wait for each other: while one has no answer, the other goes on asking.
+/// A register with an independent writer and reader: one continues while the other is blocked.
 pub struct RegisterWorker {
     workload: Arc<PostgresWorkload>,
     recorder: Arc<Recorder>,
@@ -24,12 +25,12 @@ pub struct RegisterWorker {
 
 impl RegisterWorker {
     pub fn new(workload: &Arc<PostgresWorkload>, recorder: &Arc<Recorder>, writer: u32) -> Self {
-        // Another one in each life of the client, so that versions begin with it.
+        // A new register after each client restart, since versions restart too.
         let register = format!("{}:{writer}", recorder.client());
         Self { workload: workload.clone(), recorder: recorder.clone(), register }
     }
 
-    /// Each of the two is a process of its own in the history.
+    /// Runs the writer and the reader, as separate processes in the history.
     pub async fn run(self, [writer, reader]: [u32; 2], running: CancellationToken) -> Result<()> {
         tokio::try_join!(self.write_on(writer, &running), self.read_on(reader, &running))?;
         Ok(())
@@ -72,7 +73,7 @@ impl RegisterWorker {
             Err(completion) => return completion,
         };
         let (table, register) = (&self.workload.config.table, &self.register);
-        // One that is late, after its client has given it up, must not set the register back.
+        // A delayed write that has already timed out must not overwrite a newer version.
         let write = format!(
             "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \
              ON CONFLICT (name) DO UPDATE SET version = excluded.version WHERE old.version < excluded.version"
@@ -94,7 +95,7 @@ impl RegisterWorker {
     }
 }
 
-/// The number that a query gives; `None` where it gives no row.
+/// Runs a query and returns its number, or `None` if there is no row.
 pub async fn number(client: &Client, query: &str) -> Result<Option<i64>, Error> {
     let answer = client.simple_query(query).await?;
     Ok(answer.iter().find_map(|message| match message {

@@ -1,4 +1,4 @@
-//! The connection of one worker: made anew when it is lost or leads to a replica. What an answer means for a transaction.
+//! One worker's connection, reopened when it is lost or reaches a replica. Also maps responses to operation outcomes.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ impl Session {
     /// The connection, for one operation.
     ///
     /// # Errors
-    /// There is none, so the operation never left: what it came to.
+    /// No connection could be opened, so the operation was never sent. The error is its failed completion.
     pub async fn take(&mut self) -> Result<Client, Completion> {
         if let Some(client) = self.client.take().filter(|client| !client.is_closed()) {
             return Ok(client);
@@ -37,7 +37,7 @@ impl Session {
         }
     }
 
-    /// What an operation came to by its answer. Keeps the connection where it is of further use.
+    /// Maps a response to the operation's completion. Keeps the connection if it is still usable.
     pub async fn finish(&mut self, client: Client, answer: Result<Result<Reply, Error>, Elapsed>) -> Completion {
         match answer {
             Ok(Ok(reply)) => {
@@ -46,10 +46,10 @@ impl Session {
             }
             Ok(Err(error)) if is_refusal(&error) => {
                 if error.code() == Some(&SqlState::UNDEFINED_TABLE) {
-                    // What was in it is lost, which reading it back will show. Whether new rows stay is another question.
-                    let _ = timeout(self.workload.op_timeout, self.workload.make_tables(&client)).await;
+                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    let _ = timeout(self.workload.op_timeout, self.workload.create_tables(&client)).await;
                 }
-                // A replica takes no writes, and other connections may lead to the primary.
+                // A replica rejects writes. A new connection may reach the primary.
                 if error.code() != Some(&SqlState::READ_ONLY_SQL_TRANSACTION) {
                     self.client = Some(client);
                 }
@@ -60,13 +60,13 @@ impl Session {
         }
     }
 
-    /// Lets the next operation have a new connection.
+    /// Makes the next operation use a new connection.
     pub fn renew(&mut self) {
         self.client = None;
     }
 }
 
-/// Whether the server says that it has not done it. One that ends a connection may have committed before.
+/// Whether the server rejected the statement. A server that closes the connection may have committed first.
 fn is_refusal(error: &Error) -> bool {
     error.as_db_error().is_some_and(|error| error.severity() == "ERROR")
 }
