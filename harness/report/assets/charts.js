@@ -10,7 +10,7 @@ function palette() {
   };
 }
 
-// What lies behind and over every chart: fault windows and moments of broken promises.
+// Background and overlay of every chart: fault windows and the times of broken promises.
 function overlays(data, colours) {
   const behind = (u) => {
     const { left, top, width, height } = u.bbox;
@@ -59,7 +59,7 @@ function pane(host, data, spec, shared) {
   const range = spec.log
     ? (u, min, max) => [Math.max(Math.min(min || 1, 1), 0.1), Math.max(max || 10, 10) * 1.2]
     : (u, min, max) => [0, Math.max(max || 0, 1) * 1.1];
-  // Shown without words rather than hidden: after a hidden axis the library draws none of the others.
+  // Drawn without labels rather than hidden: after a hidden axis the library draws none of the others.
   const x = {
     stroke: colours.dim, font, size: spec.ticks ? 26 : 0, gap: 2,
     grid: { stroke: colours.grid, width: 1 }, ticks: { stroke: colours.grid, size: 4, show: Boolean(spec.ticks) },

@@ -1,5 +1,6 @@
 "use strict";
-// The lanes above the charts: phases, faults, our actions, Kubernetes events, pods. One SVG on the time axis of the charts.
+// The lanes above the charts: phases, faults, Gauntlet's actions, Kubernetes events, pods. One SVG on the time axis of the
+// charts.
 
 const SVG = "http://www.w3.org/2000/svg";
 const LANE = { height: 20, gap: 4, pod: 15, label: 11 };
@@ -109,7 +110,7 @@ function drawPod(root, pod, { x, y, area, group }) {
   return y + LANE.pod;
 }
 
-// The beginning of a pod's name is that of its workload, and the end tells it apart from its siblings.
+// A pod's name starts with its workload's name; the suffix distinguishes the replicas.
 function shortened(text, letters) {
   const end = Math.min(5, Math.floor(letters / 2));
   return text.length <= letters ? text : text.slice(0, letters - end - 1) + "…" + text.slice(text.length - end);

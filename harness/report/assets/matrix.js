@@ -1,7 +1,7 @@
-// The grid of a network matrix: one cell at a time is told in words, arrow keys move between cells, and rows and columns
-// that nobody looks for are hidden.
+// The network matrix grid: describes the selected cell, moves the selection with the arrow keys, and hides rows and columns
+// that do not match the filter.
 
-const VERDICTS = { held: "as expected", broken: "broken", unknown: "unknown", unconfirmed: "unlike an unconfirmed table", open: "left open" };
+const VERDICTS = { held: "as expected", broken: "broken", unknown: "unknown", unconfirmed: "differs from an unconfirmed table", open: "left open" };
 const DIFFERS = new Set(["broken", "unknown", "unconfirmed"]);
 
 class ReachGrid {
@@ -44,7 +44,7 @@ class ReachGrid {
     if (this.cell(place)) act(place);
   }
 
-  // Cells that are shown and were asked, row by row.
+  // The visible cells that were probed, row by row.
   places() {
     const all = this.data.cells.flatMap((row, r) => row.map((cell, c) => (cell ? [r, c] : null)));
     return all.filter((place) => place && this.shown.rows[place[0]] && this.shown.columns[place[1]]);
@@ -71,7 +71,7 @@ class ReachGrid {
     this.reveal(td);
   }
 
-  // Below the headings and beside the sources, which stay where they are.
+  // Keep the cell clear of the sticky header and source column.
   reveal(td) {
     const box = this.table.parentElement;
     const [outer, inner] = [box.getBoundingClientRect(), td.getBoundingClientRect()];

@@ -1,4 +1,4 @@
-// The rest of the page: copying commands, searching diagnostics, and the timelines' beginning.
+// The rest of the page: copying commands, searching diagnostics, and initialising the timelines.
 
 function copyable(button) {
   const text = button.previousElementSibling.textContent;
@@ -44,7 +44,7 @@ function searchable(diagnostics) {
     const where = searched ? " of what this page holds" : "";
     output.textContent = wanted ? `${count} lines in ${inFiles} files${where}${shown}` : "";
     if (!searched) return;
-    // What was not found may stand in what was not searched.
+    // There may be matches in the parts that were not searched.
     searched.hidden = !wanted;
     searched.open = Boolean(wanted) && !count;
   });

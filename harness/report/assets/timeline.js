@@ -1,4 +1,4 @@
-// One timeline: what is shown of it, its tools and keys, and what stands at the cursor.
+// One timeline: its visible range, toolbar, keyboard shortcuts and cursor readout.
 
 function element(name, attributes, ...children) {
   const made = document.createElement(name);
@@ -74,7 +74,7 @@ class Timeline {
     return { width, narrow, left: narrow ? 52 : 150, right: 10, id: this.number };
   }
 
-  // Everything anew: other colours, width or groups.
+  // Full redraw, after a change of colours, width or groups.
   draw() {
     this.charts.forEach((chart) => chart.destroy());
     this.panes.replaceChildren();
@@ -94,7 +94,7 @@ class Timeline {
     this.redraw();
   }
 
-  // All operations, unless one group alone tells more: groups hide behind each other.
+  // Shows all operations, unless a single group is more informative: the total can mask one group.
   preferred(client) {
     return 0;
   }
@@ -117,7 +117,7 @@ class Timeline {
     return head;
   }
 
-  // The same at another zoom.
+  // Redraw for another zoom level.
   redraw() {
     const area = this.area();
     drawLanes(this.lanes, this.data, this.view, area, this.allPods);

@@ -1,5 +1,5 @@
-//! What an audit came to: which check has noticed each mutant, and whether the healthy deployment passed; as a matrix for
-//! people and as JUnit for CI systems.
+//! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix
+//! and as JUnit.
 
 use crate::text::words::plural;
 use gauntlet_core::ExitCode;
@@ -8,24 +8,24 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// What a scenario came to on a mutant or on the healthy deployment.
+/// The result of a scenario on a mutant or on the healthy deployment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Grade {
-    /// The expected check has noticed the mutant.
+    /// The expected check detected the mutant.
     Killed,
-    /// Only checks that are there for something else have noticed the mutant.
+    /// Only other checks detected the mutant.
     KilledByAnother,
     Survived,
     /// The healthy deployment passed.
     Passed,
     /// The healthy deployment failed.
     FalseAlarm,
-    /// It could not be told.
+    /// The run was inconclusive.
     Unclear,
 }
 
 impl Grade {
-    /// As lines about single runs have it.
+    /// The label in per-run output lines.
     pub fn word(self) -> &'static str {
         match self {
             Self::Killed => "killed",
@@ -53,9 +53,9 @@ pub struct Audited {
     /// The mutant's name among those of the scenario; `None` for the healthy deployment.
     pub mutant: Option<String>,
     pub grade: Grade,
-    /// The checks that have noticed it, or why it could not be told. Empty where there is nothing to say.
+    /// The checks that detected the mutant, or why the run was inconclusive. May be empty.
     pub why: String,
-    /// Of the run that it was a part of.
+    /// Duration of the run that included the scenario.
     pub took: Duration,
 }
 
@@ -66,7 +66,7 @@ impl Audited {
     }
 }
 
-/// A survivor or a false alarm outweighs what could not be told.
+/// The audit's exit code. A survivor or a false alarm takes precedence over inconclusive results.
 pub fn exit_code(all: &[Audited]) -> ExitCode {
     let has = |exit| all.iter().any(|one| one.grade.exit() == exit);
     if has(ExitCode::Failed) {
@@ -78,7 +78,7 @@ pub fn exit_code(all: &[Audited]) -> ExitCode {
     }
 }
 
-/// A line for each scenario: how many of its mutants came to what, and how often the healthy deployment passed. Then the sums.
+/// One line per scenario with its mutant counts by grade and the passes of the healthy deployment, followed by totals.
 pub fn matrix(all: &[Audited]) -> String {
     let mut scenarios: BTreeMap<&str, Vec<&Audited>> = BTreeMap::new();
     for one in all {
@@ -121,7 +121,7 @@ fn summary(all: &[Audited]) -> String {
 /// A test case for each mutant, and for each healthy run of a scenario.
 ///
 /// # Errors
-/// It could not be put into XML.
+/// XML serialization failed.
 pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
     let mut suite = TestSuite::new(format!("gauntlet.audit.{system}"));
     for one in all {

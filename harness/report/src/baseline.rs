@@ -1,29 +1,29 @@
-//! A run against earlier ones, in words.
+//! Text for the comparison of a run with its baseline.
 
 use crate::text::metric;
 use crate::text::words::number;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
 
-/// `1 regressed, 8 steady, 2 too few repeats to tell; against baseline.jsonl, false alarms 5 % of checks at most`.
+/// `1 regressed, 8 steady, 2 too few repetitions; against baseline.jsonl, significance level 5 %`.
 pub fn headline(comparison: &Comparison) -> String {
     let all = [Change::Regressed, Change::Steady, Change::TooFew, Change::NotMeasured, Change::New];
     let count = |change| Some(comparison.count(change)).filter(|n| *n > 0 || change == Change::Regressed);
     let counts: Vec<String> =
         all.into_iter().filter_map(|change| Some(format!("{} {}", count(change)?, word(change)))).collect();
     format!(
-        "{}; against {}, at a level of {} %",
+        "{}; against {}, significance level {} %",
         counts.join(", "),
         comparison.baseline,
         number(comparison.level * 100.0)
     )
 }
 
-/// What a change is called.
+/// The label of a change.
 pub fn word(change: Change) -> &'static str {
     match change {
         Change::Regressed => "regressed",
         Change::Steady => "steady",
-        Change::TooFew => "too few repeats to tell",
+        Change::TooFew => "too few repetitions",
         Change::NotMeasured => "not measured",
         Change::New => "not in the baseline",
     }
@@ -41,7 +41,7 @@ pub fn sample(sample: &Sample, unit: &str) -> String {
     }
 }
 
-/// How the new median stands to the old one, and how likely such values are by chance.
+/// The ratio of the new median to the old one, with the p-value.
 pub fn ratio(compared: &MetricComparison) -> String {
     let change = match (compared.before.count, compared.now.count) {
         (1.., 1..) if compared.before.median > 0.0 => {
@@ -49,8 +49,8 @@ pub fn ratio(compared: &MetricComparison) -> String {
         }
         _ => String::new(),
     };
-    let chance = compared.probability.map_or(String::new(), |p| format!("by chance {}", probability(p)));
-    let needed = compared.needed.map_or(String::new(), |n| format!("{n} repeats could tell"));
+    let chance = compared.probability.map_or(String::new(), |p| format!("p = {}", probability(p)));
+    let needed = compared.needed.map_or(String::new(), |n| format!("{n} repetitions needed"));
     [change, chance, needed].into_iter().filter(|part| !part.is_empty()).collect::<Vec<String>>().join(", ")
 }
 
@@ -77,7 +77,7 @@ pub fn sentence(compared: &MetricComparison) -> String {
     )
 }
 
-/// What a person reads on a terminal: regressions in sentences, and where `all` is wanted everything else.
+/// Terminal output: one sentence per regression, or per metric with `all`.
 pub fn render(comparison: &Comparison, all: bool) -> String {
     let shown = comparison.metrics.iter().filter(|metric| all || metric.change == Change::Regressed);
     let lines: String = shown.map(|metric| format!("  {}\n", sentence(metric))).collect();
@@ -115,18 +115,18 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_regression_is_told_with_everything_that_it_rests_on() {
+    fn a_regression_is_reported_with_its_statistics() {
         let text = render(&comparison(false), false);
-        let expected = "baseline: 1 regressed, 1 too few repeats to tell; against baseline.jsonl, at a level of 5 %\n  \
+        let expected = "baseline: 1 regressed, 1 too few repetitions; against baseline.jsonl, significance level 5 %\n  \
             failover time of a.passed regressed: 19.1 s (18.1 to 20.1, 5 values), was 9.5 s (8.5 to 10.5, 20 values); \
-            2.01 times, by chance 2e-5\n";
+            2.01 times, p = 2e-5\n";
         assert_eq!(text, expected);
     }
 
     #[test]
-    fn what_could_not_be_told_says_what_could() {
+    fn too_few_repetitions_reports_the_number_needed() {
         let text = render(&comparison(false), true);
-        assert!(text.contains("rejoin time of a.passed too few repeats to tell: 9.6 s (1 value)"), "{text}");
-        assert!(text.contains("3 repeats could tell"), "{text}");
+        assert!(text.contains("rejoin time of a.passed too few repetitions: 9.6 s (1 value)"), "{text}");
+        assert!(text.contains("3 repetitions needed"), "{text}");
     }
 }

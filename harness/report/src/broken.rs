@@ -1,4 +1,4 @@
-//! Broken promises in words: what a person reads of them first, the same in every report.
+//! The summary text of broken promises, shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::{detail, title};
@@ -7,16 +7,16 @@ use gauntlet_core::CheckResult;
 
 /// A promise that was broken in a scenario.
 pub struct Broken<'a> {
-    /// What the contract says, where the run told it, and where that is written.
+    /// The promise's text from the contract, if the run recorded it. `reference` is its source.
     pub says: Option<&'a str>,
     pub reference: &'a str,
     pub lead: &'a CheckResult,
-    /// What else was broken of the same promise.
+    /// The other broken results of the same promise.
     pub others: Vec<&'a CheckResult>,
 }
 
-/// One for each broken promise of a scenario. A result that has a sentence of its own leads; among equals one whose moment
-/// is known.
+/// One entry per broken promise of a scenario. A result with a summary sentence leads; ties go to one with a known
+/// moment.
 pub fn of<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>> {
     let mut results: Vec<&CheckResult> =
         outcome.observations.checks.iter().filter(|result| result.is_broken()).collect();
@@ -36,13 +36,13 @@ pub fn of<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Broken<'a>
 }
 
 impl Broken<'_> {
-    /// What stands first: what is broken in plain words, or the promise that does not hold.
+    /// The headline: the lead result's summary, or else the broken promise.
     pub fn sentence(&self) -> String {
         let what = || self.says.map_or_else(|| title(self.lead), str::to_owned);
         summary(self.lead).unwrap_or_else(|| format!("Broken: {}", what()))
     }
 
-    /// The same for a text without links: the sentence with the place of the promise, then every result on a line.
+    /// Plain-text form: the headline with the promise's id and reference, then one line per result.
     pub fn lines(&self) -> Vec<String> {
         let place = [self.lead.check.promise.as_str(), self.reference];
         let place = place.into_iter().filter(|part| !part.is_empty()).collect::<Vec<&str>>().join(", ");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sentence_is_that_of_the_result_or_the_promise_or_what_was_expected() {
+    fn the_headline_falls_back_from_summary_to_promise_to_title() {
         for (promise, summary, expected) in [
             (
                 "redis.failover",
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn results_of_a_promise_stand_together_behind_the_one_that_says_most() {
+    fn results_are_grouped_by_promise_with_the_most_informative_first() {
         let checks = |known: &str| {
             let checks =
                 [("p", "first", None), ("q", "second", None), ("p", "third", None), ("p", "fourth", Some("So"))];

@@ -1,7 +1,6 @@
-//! Two runs side by side: what was deployed and where, verdicts, what was broken in one of them only, metrics, where the
-//! time went, and what happened when.
+//! Compares two runs: deployment, cluster, verdicts, check results, metrics, phase durations and timelines.
 //!
-//! - [`timeline`]: what happened when, from the first fault on; [`names`]: what is called alike in every run
+//! - [`timeline`]: events relative to the first fault; [`names`]: pod names that are stable across runs
 
 mod names;
 mod timeline;
@@ -21,7 +20,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 use timeline::Side;
 
-/// What differs between two runs, the first being the one to compare with. What is the same in both is counted.
+/// Renders the differences from `before` to `after`. Identical results are only counted.
 pub fn render(before: &RunModel, after: &RunModel) -> String {
     let mut text = headers(before, after);
     let mut names: Vec<&str> = before.outcomes.iter().map(|outcome| outcome.scenario.as_str()).collect();
@@ -44,7 +43,7 @@ pub fn render(before: &RunModel, after: &RunModel) -> String {
     printable(&text)
 }
 
-/// Whether something that passed in the first run did not in the second, also since it was skipped or not run there.
+/// Whether a scenario that passed in the first run did not pass in the second, including if it was skipped or not run.
 pub fn is_worse(before: &RunModel, after: &RunModel) -> bool {
     let has_passed = |outcome: &ScenarioOutcome| matches!(outcome.verdict, Verdict::Passed(_));
     let mut passed = before.outcomes.iter().filter(|outcome| has_passed(outcome));
@@ -53,7 +52,7 @@ pub fn is_worse(before: &RunModel, after: &RunModel) -> bool {
 
 fn headers(one: &RunModel, other: &RunModel) -> String {
     let (Some(before), Some(after)) = (&one.header, &other.header) else {
-        return "a run has no beginning\n".to_owned();
+        return "a run has no start event\n".to_owned();
     };
     let mut text = format!("{} → {}\n", before.run, after.run);
     let mut fact = |name: &str, old: &str, new: &str| {
@@ -95,7 +94,7 @@ fn scenario(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome
     let _ = writeln!(text, "  took: {} → {}", took(before.took_ms), took(after.took_ms));
 }
 
-/// Results that are not the same; the rest is counted.
+/// Lists the check results that differ and counts the rest.
 fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) {
     let mut same = 0;
     for (old, new) in pairs(&before.observations.checks, &after.observations.checks) {
@@ -116,7 +115,7 @@ fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) 
 
 type MetricPair<'a> = (Option<&'a Metric>, Option<&'a Metric>);
 
-/// The same quantity of the same subject in both runs.
+/// Pairs the metrics of both runs by id and subject.
 fn metric_pairs<'a>(before: &'a [Metric], after: &'a [Metric]) -> Vec<MetricPair<'a>> {
     let find = |among: &'a [Metric], one: &Metric| {
         among.iter().find(|other| (&other.id, &other.subject) == (&one.id, &one.subject))
@@ -137,7 +136,7 @@ fn change(before: Option<&Metric>, after: Option<&Metric>) -> String {
     format!("{} → {}{change}", value(before), value(after))
 }
 
-/// What each phase took, where it was in both.
+/// Lists the durations of the phases that both runs have.
 fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel) {
     let phases = PHASES.into_iter().filter_map(|phase| {
         let (old, new) = (before.times.of(scenario, phase)?, after.times.of(scenario, phase)?);
@@ -163,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_shown_and_what_did_not_is_counted() {
+    fn changes_are_listed_and_identical_results_counted() {
         let (held, mut broken) = (observations(Outcome::Held), observations(Outcome::Broken));
         broken.checks[0].metrics[0].value = 18.2;
         let before = run(&[
@@ -189,7 +188,7 @@ mod tests {
         assert!(is_worse(&before, &now_skipped));
         let same = render(&before, &before);
         assert!(same.contains("1 results are the same") && same.contains("verdict: passed\n"), "{same}");
-        assert!(!same.contains('\u{1b}'), "what a system says cannot command the terminal");
+        assert!(!same.contains('\u{1b}'), "escape sequences are stripped");
     }
 
     #[test]

@@ -1,9 +1,9 @@
-//! The verdicts of a run as CI systems read them: a JUnit file that GitHub's actions, GitLab and Jenkins understand.
+//! A run's verdicts as a JUnit file for GitHub Actions, GitLab and Jenkins.
 //!
-//! A broken promise is a `<failure>`, an inconclusive scenario an `<error>`, a skipped one says why. The text stands in
-//! the message and in the body, since some readers show only one of them. A run that died in its set-up is an error of
-//! a test case of its own, so that the file is never empty. Promises are a suite of their own, with a test case for each: the
-//! others keep their names.
+//! A broken promise is a `<failure>`, an inconclusive scenario an `<error>`, and a skipped scenario has its reason. The
+//! text is in both the message and the body, since some readers show only one. A setup failure is an error in its own
+//! test case, so the file is never empty. Promises form a separate suite with one test case each, so the other test
+//! cases keep their names.
 
 use crate::baseline;
 use crate::model::{RunModel, ScenarioOutcome};
@@ -42,11 +42,11 @@ impl Reporter for Writer {
     }
 }
 
-/// The file's text. `folder` is the run's, for links to what lies beside the file: in full, since the readers work in
-/// folders of their own.
+/// Renders the XML. `folder` is the run's folder. Attachment paths are absolute, since readers have other working
+/// directories.
 ///
 /// # Errors
-/// It could not be put into XML.
+/// XML serialization failed.
 pub fn render(run: &RunModel, folder: &Path) -> Result<String, String> {
     let folder = &folder.canonicalize().or_else(|_| std::path::absolute(folder)).unwrap_or_else(|_| folder.to_owned());
     let system = system(run);
@@ -83,7 +83,7 @@ fn system(run: &RunModel) -> &str {
     run.header.as_ref().map_or("gauntlet", |header| &header.system)
 }
 
-/// The schema of Jenkins knows no `skipped` in the outermost element, where the crate writes it.
+/// Removes the `skipped` attribute from `<testsuites>`: the crate writes it, but Jenkins' schema forbids it.
 fn as_jenkins_allows(text: &str) -> String {
     let Some(root) = text.find("<testsuites").and_then(|from| Some(from..from + text[from..].find('>')?)) else {
         return text.to_owned();
@@ -107,7 +107,8 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
     (!promises.is_empty()).then_some(suite)
 }
 
-/// What is neither held nor broken is skipped, which CI systems show with its reason; what could not be told is an error.
+/// A promise's test status. Inconclusive is an error; anything else that is neither held nor broken is skipped with a
+/// reason.
 fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
     let mut status = match &promise.result {
         PromiseResult::Held => return TestCaseStatus::success(),
@@ -153,8 +154,8 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     properties
 }
 
-/// What is to be known of an outcome beside its verdict. It stands with the suite, since the schema of Jenkins allows test
-/// cases no properties; the scenario's name tells whose it is.
+/// An outcome's promises, metrics and rerun command as properties. They belong to the suite and are prefixed with the
+/// scenario's name, since Jenkins' schema forbids properties on test cases.
 fn properties(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<Property> {
     let observations = &outcome.observations;
     let promises: BTreeSet<&str> = observations.checks.iter().map(|result| result.check.promise.as_str()).collect();
@@ -169,7 +170,7 @@ fn properties(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<Property> {
     promised.chain(metrics).chain([Property::new(name("rerun"), outcome.rerun.as_str())]).collect()
 }
 
-/// Where a promise is written, if on a page that has an address.
+/// The promise's URL with a leading space, or an empty string.
 fn link(run: &RunModel, promise: &str) -> String {
     let at = run.promise(promise).and_then(|promised| promised.at.as_deref());
     at.filter(|at| at.starts_with("https://")).map_or(String::new(), |at| format!(" {at}"))
@@ -191,7 +192,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
         format!("{}: {}: {}{accepted}", run.word(r), title(r), detail(r))
     });
     let faults = observations.faults.iter().map(fault);
-    // Jenkins and GitLab make links of these; each wants a line of its own.
+    // Jenkins and GitLab turn attachments into links. Each needs its own line.
     let files = run.timeline(&outcome.scenario).into_iter().flat_map(|timeline| &timeline.diagnostics);
     let attached = files.map(|file| file.path.as_str());
     let page = std::iter::once("index.html");
@@ -207,7 +208,7 @@ fn fault(fault: &FaultRecord) -> String {
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
 }
 
-/// The metrics against those of earlier runs: a test case of its own, whose name stays.
+/// The baseline comparison as a separate test case with a stable name.
 fn compared(system: &str, comparison: &Comparison) -> TestCase {
     let regressed: Vec<String> = comparison.regressed().map(baseline::sentence).collect();
     let status = if comparison.has_failed() {
@@ -264,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn verdicts_become_what_ci_systems_count() {
+    fn verdicts_map_to_junit_statuses() {
         let xml = render(&every_verdict(), Path::new("r")).unwrap();
         assert!(xml.contains(r#"tests="4" skipped="1" errors="1" failures="1""#), "{xml}");
         for expected in [
@@ -281,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reason_stands_in_the_message_and_in_the_body() {
+    fn the_reason_is_in_the_message_and_in_the_body() {
         let xml = render(&every_verdict(), Path::new("r")).unwrap();
         assert_eq!(xml.matches("Broken: A replica takes over (redis.failover").count(), 2, "{xml}");
     }
@@ -301,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lies_beside_the_file_is_named_in_full_on_lines_of_their_own() {
+    fn attachments_have_absolute_paths_on_separate_lines() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir(folder.path().join("r")).unwrap();
         let roundabout = folder.path().join("r/../r");

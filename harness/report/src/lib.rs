@@ -1,22 +1,22 @@
-//! Reports: made from events and nothing else, so that every report of a run can be made again from its `events.jsonl`.
+//! Reports. They are built from events alone, so every report can be regenerated from a run's `events.jsonl`.
 //!
-//! - [`model`]: a run as its events tell it, built once for all reports; [`timeline`]: what happened in one scenario
-//! - [`reporter`]: reports of a run while it is under way
+//! - [`model`]: the run model, built once from events for all reports; [`timeline`]: the events of one scenario
+//! - [`reporter`]: feeds the events of a running run to reports
 //! - [`text`]: the sentences of all reports
-//! - [`table`]: the verdicts as a person reads them; [`terminal`]: progress while the run is under way
-//! - [`matrix`]: a network matrix as a person reads it
-//! - [`repeats`]: how often scenarios passed that ran several times
+//! - [`table`]: the final table of verdicts; [`terminal`]: live progress
+//! - [`matrix`]: the network matrix as text
+//! - [`repeats`]: pass rates of repeated scenarios
 //! - [`broken`]: broken promises
-//! - [`promises`]: what a run came to say of each promise
-//! - [`recheck`]: scenarios checked again
-//! - [`baseline`]: a run against earlier ones
+//! - [`promises`]: the result of each promise
+//! - [`recheck`]: results of a recheck
+//! - [`baseline`]: comparison with a baseline
 //! - [`diff`]: two runs side by side
-//! - [`junit`]: the verdicts as CI systems read them; [`markdown`]: for their job pages
+//! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`lint`]: mistakes in manifests
-//! - [`audit`]: which checks have noticed the mutants of a system
+//! - [`audit`]: which checks killed a system's mutants
 //! - [`stream`]: events as they happen, for other programs
-//! - [`page`]: the run as a page for a browser
-//! - [`times`]: where the time went
+//! - [`page`]: the HTML report
+//! - [`times`]: durations of stages and phases
 
 pub mod audit;
 pub mod baseline;

@@ -1,4 +1,4 @@
-//! Mistakes in manifests, as people, CI systems and code scanning read them.
+//! Mistakes in manifests as text, JUnit and SARIF.
 
 use crate::text::mistake::mistake;
 use gauntlet_core::expectation::{ALL, Expectation};
@@ -11,7 +11,7 @@ use std::fmt;
 /// A mistake and where it is.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// What it breaks.
+    /// The expectation that the mistake breaks.
     pub breaks: Expectation,
     pub file: String,
     /// Counted from 1.
@@ -21,7 +21,7 @@ pub struct Located {
     pub problem: Problem,
 }
 
-/// As compilers write it, so that editors find the place.
+/// Uses the `file:line:` format of compilers, which editors recognize.
 impl fmt::Display for Located {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (file, line, object, breaks) = (&self.file, self.line, &self.object, self.breaks.id);
@@ -29,10 +29,10 @@ impl fmt::Display for Located {
     }
 }
 
-/// A test case for each object with mistakes; one that passed where there are none.
+/// One test case per object with mistakes, or one passing test case if there are none.
 ///
 /// # Errors
-/// It could not be put into XML.
+/// XML serialization failed.
 pub fn junit(found: &[Located]) -> Result<String, String> {
     let mut suite = TestSuite::new("gauntlet.lint");
     let mut objects: BTreeMap<(&str, &str), Vec<&Located>> = BTreeMap::new();
@@ -43,8 +43,8 @@ pub fn junit(found: &[Located]) -> Result<String, String> {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
         status.set_message(mistake(&mistakes[0].problem.kind));
         status.set_type(mistakes[0].breaks.id);
-        let told = |located: &&Located| format!("{located}\n  {}", located.breaks.url());
-        status.set_description(mistakes.iter().map(told).collect::<Vec<String>>().join("\n"));
+        let describe = |located: &&Located| format!("{located}\n  {}", located.breaks.url());
+        status.set_description(mistakes.iter().map(describe).collect::<Vec<String>>().join("\n"));
         let mut case = TestCase::new(object, status);
         case.set_classname(file);
         suite.add_test_case(case);
@@ -57,7 +57,7 @@ pub fn junit(found: &[Located]) -> Result<String, String> {
     report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))
 }
 
-/// The format of static analysis results, version 2.1.0.
+/// Renders the mistakes as SARIF 2.1.0.
 pub fn sarif(found: &[Located], version: &str) -> Value {
     let rule = |rule: &Expectation| json!({"id": rule.id, "shortDescription": {"text": rule.says}, "help": {"text": rule.reference}, "helpUri": rule.url()});
     let result = |located: &Located| {
@@ -83,9 +83,9 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_told_with_its_file_and_line() {
-        let told = found()[0].to_string();
-        assert!(told.starts_with("deploy/web.yaml:7: Service shop/web: it selects no pods ["), "{told}");
+    fn a_mistake_is_reported_with_its_file_and_line() {
+        let line = found()[0].to_string();
+        assert!(line.starts_with("deploy/web.yaml:7: Service shop/web: it selects no pods ["), "{line}");
         let sarif = sarif(&found(), "1.0.0");
         let place = &sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
         assert_eq!(

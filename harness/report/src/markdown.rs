@@ -1,4 +1,4 @@
-//! The verdicts as Markdown, for the job pages of CI systems: what was broken first, then a table.
+//! The verdicts as Markdown for CI job summaries: broken promises first, then a table.
 
 use crate::baseline;
 use crate::broken::{self, Broken};
@@ -16,7 +16,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Appends to a file when the run has finished, since CI systems collect what several steps have to say in one.
+/// Appends to a file when the run finishes, since CI systems collect the summaries of several steps in one file.
 pub struct Writer {
     path: PathBuf,
     file: File,
@@ -24,7 +24,7 @@ pub struct Writer {
 
 impl Writer {
     /// # Errors
-    /// The file cannot be written; better to know before a run than after.
+    /// The file cannot be opened for writing. This is checked before the run starts.
     pub fn open(path: PathBuf) -> Result<Self, String> {
         let file = OpenOptions::new().create(true).append(true).open(&path);
         let file = file.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
@@ -40,7 +40,7 @@ impl Reporter for Writer {
     }
 }
 
-/// The text.
+/// Renders the Markdown summary.
 pub fn render(run: &RunModel) -> String {
     let mut text = String::new();
     let header = run.header.as_ref();
@@ -69,7 +69,7 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "| {name} | {} | {took} | {} |", outcome.verdict.word(), metrics(outcome));
     }
     for name in run.unjudged() {
-        let _ = writeln!(text, "| {} | no verdict | | the run ended before |", escaped(name));
+        let _ = writeln!(text, "| {} | no verdict | | the run ended early |", escaped(name));
     }
     if let Some(comparison) = &run.compared {
         text.push_str(&compared(comparison));
@@ -80,7 +80,7 @@ pub fn render(run: &RunModel) -> String {
     let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed | Verdict::Inconclusive { .. }));
     for outcome in open {
         let _ =
-            writeln!(text, "\n{} again:\n```\n{}\n```", escaped(&outcome.scenario), outcome.rerun.replace("```", ""));
+            writeln!(text, "\nRerun {}:\n```\n{}\n```", escaped(&outcome.scenario), outcome.rerun.replace("```", ""));
     }
     text.push_str(&times(run));
     text.push_str(&promises(run));
@@ -110,7 +110,7 @@ fn compared(comparison: &Comparison) -> String {
     format!("\n**Baseline**: {headline}\n\n| metric | | now | before | change |\n|---|---|---|---|---|\n{rows}")
 }
 
-/// Every promise with what became of it, by the sections of the document.
+/// The table of promises and their results, grouped by document section.
 fn promises(run: &RunModel) -> String {
     let promises = run.judged_promises();
     let Some(headline) = text::promise::headline(&promises) else { return String::new() };
@@ -157,7 +157,7 @@ fn counts(run: &RunModel) -> String {
     if counts.is_empty() { "nothing was judged".to_owned() } else { counts.join(", ") }
 }
 
-/// Why an outcome is no pass, a line each.
+/// The reasons why a scenario did not pass, one line each.
 fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
     match &outcome.verdict {
         Verdict::Passed(_) => vec![],
@@ -181,7 +181,7 @@ fn metrics(outcome: &ScenarioOutcome) -> String {
     outcome.metrics.iter().map(line).collect::<Vec<String>>().join("<br>")
 }
 
-/// On one line, and without what Markdown or HTML would take for its own.
+/// Escapes Markdown and HTML syntax and joins the text into one line.
 fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -208,7 +208,7 @@ mod tests {
     use gauntlet_core::event::{Event, Record, Stage};
 
     #[test]
-    fn what_was_broken_comes_before_the_table() {
+    fn broken_promises_precede_the_table() {
         let text = render(&every_verdict());
         let broken = text.find("- **b.failed** failed: Broken: A replica takes over").unwrap();
         assert!(broken < text.find("| scenario |").unwrap(), "{text}");
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_system_says_is_no_markup() {
+    fn system_output_is_escaped() {
         let text = render(&every_verdict());
         assert!(text.contains("&lt;&amp;&gt;") && !text.contains('\u{1b}'), "{text}");
         assert_eq!(escaped("a|b\n`c` <img>"), "a\\|b \\`c\\` &lt;img&gt;");
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn what_others_wrote_to_the_file_stays() {
+    fn existing_file_content_is_preserved() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("run.md");
         std::fs::write(&path, "before\n").unwrap();

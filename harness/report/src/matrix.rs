@@ -1,5 +1,4 @@
-//! A network matrix as a person reads it: how many cells are what, and every cell that is not what was expected, with
-//! the policies that have a say on it.
+//! The network matrix as text: cell counts, then each unexpected cell with the policies that apply to it.
 
 use crate::text::matrix::{connection, finding, policies, seen, tally};
 use gauntlet_core::Outcome;
@@ -26,7 +25,7 @@ pub fn render(matrix: &Matrix) -> String {
 fn line(cell: &Cell) -> String {
     let mark = match cell.outcome {
         Some(Outcome::Broken) => "BROKEN",
-        Some(Outcome::Unconfirmed) => "unlike an unconfirmed table",
+        Some(Outcome::Unconfirmed) => "differs from an unconfirmed table",
         _ => "unknown",
     };
     let row = cell.expected.row();
@@ -62,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_told_with_the_policies_that_explain_it() {
+    fn unexpected_cells_are_listed_with_their_policies() {
         let cells = vec![cell("api", Some(Outcome::Held)), cell("web", Some(Outcome::Broken)), cell("job", None)];
         let text = render(&Matrix { cells });
         assert_eq!(

@@ -1,4 +1,4 @@
-//! A run as its events tell it. It is built once, and every report is made from it.
+//! The model of a run. It is built once from the events, and every report is rendered from it.
 
 use crate::broken::{self, Broken};
 use crate::promises::{self, JudgedPromise};
@@ -13,23 +13,23 @@ use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What is known of a run so far.
+/// The state of a run according to its events so far.
 #[derive(Debug, Default, PartialEq)]
 pub struct RunModel {
     pub header: Option<RunHeader>,
     pub started_ms: u64,
     pub last_ms: u64,
-    /// What was deployed, and what of it was not as expected.
+    /// The deployment's digest, and its differences from the expected digest.
     pub deployed: Option<(Digest, Vec<String>)>,
-    /// Images of which a program of another release ran, and which one.
+    /// Images for which a different version of the program ran, with that version.
     pub other_releases: BTreeMap<String, String>,
     pub kubernetes: Option<String>,
     pub nodes: Vec<String>,
-    /// What a cluster that exists already has and lacks.
+    /// Features detected on, or missing from, an existing cluster.
     pub found: BTreeMap<String, String>,
-    /// What each stage came to, in order; those that did not finish have no time.
+    /// Each stage with its detail and duration, in order. Unfinished stages have no duration.
     pub stages: Vec<(Stage, String, Option<u64>)>,
-    /// What a reader has to know beside what the header says.
+    /// Remarks in addition to those in the header.
     pub remarks: Vec<String>,
     /// Notes and diagnostics that belong to no scenario.
     pub notes: Vec<At<String>>,
@@ -38,7 +38,7 @@ pub struct RunModel {
     pub timelines: Vec<ScenarioTimeline>,
     /// In the order in which they ended.
     pub outcomes: Vec<ScenarioOutcome>,
-    /// The metrics against those of earlier runs.
+    /// The comparison with the baseline.
     pub compared: Option<Comparison>,
     pub errors: Vec<StageError>,
     pub interrupted: bool,
@@ -46,13 +46,13 @@ pub struct RunModel {
     pub times: Times,
 }
 
-/// What a scenario came to.
+/// A scenario's verdict and observations.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ScenarioOutcome {
     pub scenario: String,
     pub verdict: Verdict,
     pub observations: Observations,
-    /// One for each quantity and subject.
+    /// One metric per id and subject.
     pub metrics: Vec<Metric>,
     pub took_ms: u64,
     pub rerun: String,
@@ -74,7 +74,7 @@ pub struct Finished {
 }
 
 impl RunModel {
-    /// What the records of a run say.
+    /// Builds the model from a run's records.
     pub fn of<'a>(records: impl IntoIterator<Item = &'a Record>) -> Self {
         let mut run = Self::default();
         records.into_iter().for_each(|record| run.add(record));
@@ -92,7 +92,7 @@ impl RunModel {
             }
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
             Event::OtherReleases { images } => self.other_releases.clone_from(images),
-            // Scenarios that stumble over the same thing each tell it.
+            // Several scenarios may emit the same remark.
             Event::Remark { text } if self.remarks.contains(text) => {}
             Event::Remark { text } => self.remarks.push(text.clone()),
             Event::ClusterReady { kubernetes, nodes, found, .. } => {
@@ -143,7 +143,7 @@ impl RunModel {
                     diagnostics: diagnostics.clone(),
                 });
             }
-            // Metrics stand with the outcome, and waiting is over.
+            // Metrics come from the outcome, and waiting events only matter live.
             Event::Measured { .. }
             | Event::Waiting { .. }
             | Event::PodChanged { scenario: None, .. }
@@ -151,7 +151,7 @@ impl RunModel {
         }
     }
 
-    /// What happened in that scenario, if it ever started.
+    /// The scenario's timeline, if it started.
     pub fn timeline(&self, scenario: &str) -> Option<&ScenarioTimeline> {
         self.timelines.iter().find(|timeline| timeline.name == scenario)
     }
@@ -168,51 +168,51 @@ impl RunModel {
         self.outcomes.iter().find(|outcome| outcome.scenario == scenario)
     }
 
-    /// What the contract says of a promise.
+    /// The promise with this id.
     pub fn promise(&self, id: &str) -> Option<&Promised> {
         self.header.iter().flat_map(|header| &header.promises).find(|promised| promised.id == id)
     }
 
-    /// Where a promise is written; empty where that is not known.
+    /// The promise's document reference; empty if unknown.
     pub fn reference(&self, promise: &str) -> &str {
         self.promise(promise).map_or("", |promised| &promised.reference)
     }
 
-    /// What was not as the command expected of what is deployed.
+    /// Differences between the expected and the actual deployment digest.
     pub fn unexpected(&self) -> impl Iterator<Item = &str> {
         self.deployed.iter().flat_map(|(_, differs)| differs).map(String::as_str)
     }
 
-    /// The command that runs all this again.
+    /// The rerun command for the whole run.
     pub fn rerun(&self) -> Option<String> {
         let rerun = &self.header.as_ref()?.rerun;
         Some(self.deployed.as_ref().map_or(rerun.clone(), |(digest, _)| format!("{rerun} {}", digest.option())))
     }
 
-    /// What can be compared of the metrics, of scenarios that came to one of those verdicts.
+    /// The comparable measurements of the scenarios with one of these verdicts.
     pub fn measurements(&self, verdicts: &[&str]) -> Vec<Measurement> {
         let Some(origin) = self.header.as_ref().map(Origin::of) else { return vec![] };
         let wanted = self.outcomes.iter().filter(|outcome| verdicts.contains(&outcome.verdict.word()));
         wanted.flat_map(|outcome| origin.measurements(&outcome.scenario, &outcome.metrics)).collect()
     }
 
-    /// Planned scenarios of which no verdict is on record: the run was killed.
+    /// Planned scenarios without a recorded verdict, because the run was killed.
     pub fn unjudged(&self) -> Vec<&str> {
         let planned = self.header.iter().flat_map(|header| &header.scenarios);
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// What was said of each promise of the contract, and why nothing was. Empty where there is none.
+    /// The result of each promise of the contract. Empty if there are no promises.
     pub fn judged_promises(&self) -> Vec<JudgedPromise<'_>> {
         promises::of(self)
     }
 
-    /// What a result came to. Where the program that has to keep the promise did not run, nothing has held.
+    /// The label of a result. It is never "held" if the program responsible for the promise did not run.
     pub fn word(&self, result: &CheckResult) -> &'static str {
         text::promise::word_of_check(self.header.as_ref(), result)
     }
 
-    /// What a reader has to know of everything that is reported of the run: what is not confirmed, and what did not run.
+    /// Caveats for the whole report, such as unconfirmed promises and programs that did not run.
     pub fn caveats(&self) -> Vec<String> {
         let Some(header) = &self.header else { return vec![] };
         let (unconfirmed, all) = (header.unconfirmed(), header.of_contract().count());
@@ -222,16 +222,17 @@ impl RunModel {
         }
         if let Some(mutant) = &header.mutant {
             let overlay = &header.overlay;
-            caveats.push(format!("what was deployed is not {overlay}, but {overlay} broken on purpose: {mutant}"));
+            caveats.push(format!("a mutant of {overlay} was deployed, broken on purpose: {mutant}"));
         }
         if !unconfirmed.is_empty() {
             let ids = unconfirmed.join(", ");
-            caveats.push(format!("{} of {all} promises are unconfirmed and decide nothing: {ids}", unconfirmed.len()));
+            caveats
+                .push(format!("{} of {all} promises are unconfirmed and affect no verdict: {ids}", unconfirmed.len()));
         }
         let ids = header.accepted.iter().filter(|accepted| self.holds_again(accepted)).map(|it| it.promise.as_str());
         let ids: Vec<&str> = ids.collect();
         if !ids.is_empty() {
-            caveats.push(format!("accepted as broken, and held in this run: {}", ids.join(", ")));
+            caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).cloned());
         caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
@@ -250,12 +251,12 @@ impl RunModel {
         if !self.other_releases.is_empty() {
             let list: Vec<String> =
                 self.other_releases.iter().map(|(image, ran)| format!("{ran} for {image}")).collect();
-            caveats.push(format!("of these images programs of another release were run: {}", list.join("; ")));
+            caveats.push(format!("a different version of the program ran for these images: {}", list.join("; ")));
         }
         caveats
     }
 
-    /// Why some results say nothing of the real programs, each reason once.
+    /// The distinct reasons why checks were not judged.
     fn not_judged(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         checks.filter(|result| result.outcome == Outcome::NotJudged).map(text::check::detail).collect()
@@ -271,27 +272,27 @@ impl RunModel {
         Some(format!("accepted: {}", parts.into_iter().flatten().collect::<Vec<String>>().join(", ")))
     }
 
-    /// Whether what is accepted as broken was looked at and nothing was broken.
+    /// Whether an accepted failure was checked and all of its checks held.
     fn holds_again(&self, accepted: &Accepted) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let mut checks = checks.filter(|result| accepted.covers(&result.check)).peekable();
         checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Held)
     }
 
-    /// What belongs behind the word *passed*, where no program of the deployment itself ran.
+    /// The suffix for *passed* if none of the deployment's own programs ran.
     pub fn passed_what(&self) -> &'static str {
         let is_of_manifests_only = self.header.as_ref().is_some_and(RunHeader::is_of_manifests_only);
         if is_of_manifests_only { " (manifests only)" } else { "" }
     }
 
-    /// How many outcomes have the word of a verdict.
+    /// The number of outcomes with this verdict.
     pub fn count(&self, word: &str) -> usize {
         self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word).count()
     }
 }
 
 impl ScenarioOutcome {
-    /// Why it did not pass, for a text that people read: broken promises first in words, then check by check.
+    /// The reasons why the scenario did not pass: each broken promise, followed by its checks.
     pub fn reasons(&self, run: &RunModel) -> Vec<String> {
         match self.verdict {
             Verdict::Failed => {
@@ -302,12 +303,12 @@ impl ScenarioOutcome {
         }
     }
 
-    /// Workloads that were not up either when it was certain that the deployment will not be.
+    /// Other workloads that were not ready when the startup failure became certain.
     fn not_up_either(&self) -> impl Iterator<Item = String> {
         let others = self.observations.checks.iter().filter(|result| {
             result.outcome == Outcome::Unknown && matches!(result.finding, Finding::NotStarted { .. })
         });
-        others.filter_map(text::summary::summary).map(|why| format!("not up either: {why}"))
+        others.filter_map(text::summary::summary).map(|why| format!("also not ready: {why}"))
     }
 
     /// Failures that are accepted, each with the reason.
@@ -316,7 +317,7 @@ impl ScenarioOutcome {
         checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_accepted(result)?))).collect()
     }
 
-    /// What was seen of unconfirmed promises: what does not look held in full, the rest as a number.
+    /// Lines for unconfirmed promises: details of checks that appear not to hold, and a count of the rest.
     pub fn unconfirmed(&self) -> Vec<String> {
         let checks = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Unconfirmed);
         let (held, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
@@ -324,13 +325,13 @@ impl ScenarioOutcome {
         let mut lines: Vec<String> = others.into_iter().map(looks).collect();
         if !held.is_empty() {
             let what = if held.len() == 1 { "1 check looks".to_owned() } else { format!("{} checks look", held.len()) };
-            lines.push(format!("unconfirmed: {what} held, under promises that no person has confirmed"));
+            lines.push(format!("unconfirmed: {what} held, but the promises are not confirmed"));
         }
         lines
     }
 }
 
-/// What a result that does not count came to.
+/// Describes a result that does not affect the verdict.
 fn looks(result: &CheckResult) -> String {
     let (word, title) = (text::check::word(result), text::check::title(result));
     format!("{word}: {title} ({}): {}", result.check.promise, text::check::detail(result))

@@ -1,4 +1,4 @@
-//! What reports are made of, from events.
+//! Tests of the run model, and fixtures for all reports.
 
 use super::*;
 use gauntlet_core::digest::Expected;
@@ -35,8 +35,8 @@ pub(crate) fn header(scenarios: &[&str]) -> Event {
     })
 }
 
-/// What an API says may be anything.
-const SAID: &str = "after 9.1 s, allowed are 12 s <&> \u{1b}[31m";
+/// A finding's text, with markup and an escape sequence: API messages can contain anything.
+const UNTRUSTED_TEXT: &str = "after 9.1 s, allowed are 12 s <&> \u{1b}[31m";
 
 pub(crate) fn observations(outcome: Outcome) -> Observations {
     let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
@@ -45,12 +45,12 @@ pub(crate) fn observations(outcome: Outcome) -> Observations {
     let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);
     Observations {
         faults: vec![FaultRecord { effect: shown(), healed: shown(), ..fault }],
-        checks: vec![check.with_outcome(outcome, Finding::message(SAID)).with(failover)],
+        checks: vec![check.with_outcome(outcome, Finding::message(UNTRUSTED_TEXT)).with(failover)],
         ..Observations::default()
     }
 }
 
-/// The overlay is not what was expected.
+/// A digest event in which the overlay differs from the expected one.
 pub(crate) fn digested() -> Event {
     let digest = Digest { system: "5".repeat(64), overlay: "0123456789abcdef".repeat(4) };
     let expected: Expected = "system=55555555,overlay=99999999".parse().unwrap();
@@ -96,7 +96,7 @@ pub(crate) fn unconfirmed_events() -> Vec<Event> {
     let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
     header.promises[0].unconfirmed = true;
     header.stand_ins.insert("shop/web".into(), "a stand-in that answers on 80 and does nothing".into());
-    // The server of its store, say.
+    // For example, the server of its store.
     header.has_real_programs = true;
     let mut seen = observations(Outcome::Broken);
     seen.checks = seen.checks.into_iter().map(CheckResult::unconfirmed).collect();
@@ -114,7 +114,7 @@ fn unconfirmed_promises_and_stand_ins_are_caveats() {
     assert_eq!(
         run.caveats(),
         [
-            "1 of 1 promises are unconfirmed and decide nothing: redis.failover",
+            "1 of 1 promises are unconfirmed and affect no verdict: redis.failover",
             "the real programs of these images were not run: shop/web: a stand-in that answers on 80 and does nothing",
         ]
     );
@@ -134,7 +134,7 @@ fn a_run_that_judged_nothing_says_so_in_every_report() {
 }
 
 #[test]
-fn what_is_not_judged_is_told_once_with_its_reason() {
+fn a_reason_for_not_judging_is_reported_once() {
     let mut seen = observations(Outcome::Held);
     let why = || Finding::message("Service web sends to port 8081");
     seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").not_judged(why())));
@@ -167,7 +167,7 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
 }
 
 #[test]
-fn the_way_to_the_real_programs_is_told_where_no_contract_names_the_stand_ins() {
+fn kind_is_suggested_only_without_a_contract() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stand_ins: BTreeMap<String, String> =
         [("shop/web".to_owned(), "a stand-in that does nothing".to_owned())].into();
@@ -182,7 +182,7 @@ fn the_way_to_the_real_programs_is_told_where_no_contract_names_the_stand_ins() 
 }
 
 #[test]
-fn what_several_scenarios_remark_is_told_once_in_every_report() {
+fn duplicate_remarks_appear_once_in_every_report() {
     const SAYS: &str = "not judged: the endpoint outside";
     let remark = || Event::Remark { text: SAYS.to_owned() };
     let held = observations(Outcome::Held);
@@ -220,7 +220,7 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
     };
     let (broken, held, folder) = (run(Outcome::Broken), run(Outcome::Held), std::path::Path::new("r"));
     assert_eq!((broken.count("passed"), broken.caveats()), (1, vec![]));
-    assert_eq!(held.caveats(), ["accepted as broken, and held in this run: redis.failover"]);
+    assert_eq!(held.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
     for report in [
         crate::table::render(&broken, folder, false),
         crate::markdown::render(&broken),
@@ -234,7 +234,7 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
 }
 
 #[test]
-fn a_mutant_is_told_of_in_every_report() {
+fn a_mutant_is_named_in_every_report() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let header = RunHeader { mutant: Some("redis.failover/no-replicas".into()), ..header };
     let held = observations(Outcome::Held);
@@ -244,7 +244,7 @@ fn a_mutant_is_told_of_in_every_report() {
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
-        assert!(report.to_lowercase().contains("what was deployed is not production"), "{report}");
+        assert!(report.to_lowercase().contains("a mutant of production was deployed"), "{report}");
         assert!(report.contains("on purpose: redis.failover/no-replicas"), "{report}");
     }
     let junit = crate::junit::render(&run, folder).unwrap();
@@ -270,7 +270,7 @@ fn programs_of_another_release_are_in_every_report() {
 
 #[test]
 fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_no_verdict() {
-    const SAYS: &str = "rendered overlay is not what it was: expected 99999999, found 0123456789ab";
+    const SAYS: &str = "rendered overlay has changed: expected 99999999, found 0123456789ab";
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), digested(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
@@ -289,7 +289,7 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
 }
 
 #[test]
-fn a_regression_is_told_in_every_report_and_fails_where_it_is_to() {
+fn a_regression_is_in_every_report_and_fails_only_if_configured() {
     let held = observations(Outcome::Held);
     for fails in [false, true] {
         let comparison = crate::baseline::tests::comparison(fails);

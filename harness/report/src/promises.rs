@@ -1,4 +1,4 @@
-//! What a run came to say of each promise: held, broken, or not judged and why. Every report shows the same.
+//! The result of each promise in a run: held, broken, or not judged with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use gauntlet_core::event::Promised;
@@ -6,22 +6,22 @@ use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};
 use std::collections::BTreeSet;
 
-/// A promise of the contract with what the run came to say of it.
+/// A promise of the contract with its result in the run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct JudgedPromise<'a> {
     pub promised: &'a Promised,
     pub result: PromiseResult<'a>,
 }
 
-/// What the checks of a promise come to together.
+/// The combined result of a promise's checks.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PromiseResult<'a> {
     Held,
-    /// Whatever could be judged held, and this check could not be.
+    /// All judged checks held, but `open` could not be judged.
     HeldInPart {
         open: &'a CheckResult,
     },
-    /// It is set as promised, and the program that has to keep it did not run.
+    /// The settings are as promised, but the program that enforces them did not run.
     Configured {
         program: &'a str,
     },
@@ -36,7 +36,7 @@ pub enum PromiseResult<'a> {
     NotJudged(NotJudged<'a>),
 }
 
-/// Why nothing can be said of a promise.
+/// Why a promise was not judged.
 #[derive(Debug, Clone, PartialEq)]
 pub enum NotJudged<'a> {
     /// No entry of the contract refers to it on this overlay.
@@ -61,26 +61,26 @@ pub enum NotJudged<'a> {
     Inconclusive {
         scenarios: BTreeSet<&'a str>,
     },
-    /// Only the real program could tell, or only more time.
+    /// Judging it needs the real program or more time.
     Open {
         check: &'a CheckResult,
     },
-    /// No person has confirmed it.
+    /// The promise is unconfirmed.
     Unconfirmed,
     /// The run ended before these scenarios.
     Ended {
         scenarios: BTreeSet<&'a str>,
     },
-    /// These scenarios ran, and found nothing of it that they could check.
+    /// These scenarios ran, but found nothing to check for it.
     NothingFound {
         scenarios: BTreeSet<&'a str>,
     },
-    /// An older run, which does not tell what judges it.
+    /// An older run, which did not record the scenarios that judge it.
     NotLookedAt,
 }
 
 impl JudgedPromise<'_> {
-    /// Whether it is among those that this overlay can be held to.
+    /// Whether the promise applies to this overlay.
     pub fn is_of_overlay(&self) -> bool {
         !matches!(self.result, PromiseResult::NotJudged(NotJudged::OtherSystem { .. }))
     }
@@ -89,7 +89,7 @@ impl JudgedPromise<'_> {
         !matches!(self.result, PromiseResult::NotJudged(_))
     }
 
-    /// The part of the document that makes it, as its reference names it: `Security` of `guide.md, Security; Scaling`.
+    /// The document section from the promise's reference: `Security` for `guide.md, Security; Scaling`.
     pub fn section(&self) -> &str {
         section(&self.promised.reference)
     }
@@ -101,7 +101,7 @@ pub fn of(run: &RunModel) -> Vec<JudgedPromise<'_>> {
     promised.map(|promised| JudgedPromise { promised, result: result(run, &promised.id) }).collect()
 }
 
-/// The same by the sections of the document, in the order in which the contract first names them.
+/// Groups promises by document section, in order of first appearance in the contract.
 pub fn by_section<'a, 'b>(promises: &'b [JudgedPromise<'a>]) -> Vec<(&'b str, Vec<&'b JudgedPromise<'a>>)> {
     let mut sections: Vec<(&str, Vec<&JudgedPromise<'_>>)> = Vec::new();
     for promise in promises {
@@ -118,7 +118,7 @@ fn section(reference: &str) -> &str {
     behind_document.split([',', ';']).next().unwrap_or_default().trim()
 }
 
-/// What the checks of this promise or expectation come to.
+/// Combines the checks of a promise or expectation into its result.
 pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     let all =
         run.outcomes.iter().flat_map(|outcome| outcome.observations.checks.iter().map(move |result| (outcome, result)));
@@ -132,7 +132,7 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     if !broken.is_empty() {
         return PromiseResult::Broken { scenarios: broken };
     }
-    // What looks broken behind a fault without a proof is as open as what is unknown.
+    // A broken check after an unproven fault counts as unknown.
     let unknown = scenarios(&|_, result| result.is_broken() || result.outcome == Outcome::Unknown);
     if !unknown.is_empty() {
         return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: unknown });
@@ -158,13 +158,13 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     }
 }
 
-/// Whether what a scenario saw counts: each fault has its proofs, and nothing kept Gauntlet from its work.
+/// Whether a scenario's observations count: every fault is proven, and no error occurred.
 fn is_proven(outcome: &ScenarioOutcome) -> bool {
     let Verdict::Inconclusive { reasons } = &outcome.verdict else { return true };
     !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. } | Reason::NoFault | Reason::Error { .. }))
 }
 
-/// Why no scenario checked it. What a person can change with another command or cluster comes first.
+/// Why no scenario checked the promise. Reasons that another command or cluster can fix take precedence.
 fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     let (Some(header), Some(promised)) = (&run.header, run.promise(id)) else { return NotJudged::NotLookedAt };
     if let Some(system) = &promised.judged_in {
@@ -204,7 +204,7 @@ fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     skipped.unwrap_or_else(|| NotJudged::NothingFound { scenarios: named(&|_| true) })
 }
 
-/// What a cluster lacked for a scenario.
+/// The capabilities that the cluster lacked for a scenario.
 fn missing(verdict: &Verdict) -> Vec<Capability> {
     match verdict {
         Verdict::Skipped { reason: SkipReason::MissingCapabilities { capabilities, .. } } => {

@@ -1,4 +1,4 @@
-//! What is said of promises, from events.
+//! Tests of promise results.
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped};
@@ -18,7 +18,7 @@ fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -
     RunModel::of(&records.collect::<Vec<Record>>())
 }
 
-fn said(run: &RunModel) -> (&'static str, String) {
+fn word_and_reason(run: &RunModel) -> (&'static str, String) {
     let promises = of(run);
     (word(&promises[0].result), why(&promises[0].result).unwrap_or_default())
 }
@@ -34,7 +34,7 @@ fn lacking(capability: Capability) -> Verdict {
 }
 
 #[test]
-fn a_promise_is_held_or_broken_or_it_is_told_why_it_was_not_judged() {
+fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
     let same = |_: &mut Promised| {};
     let (nothing, empty) = (Observations::default, vec![]);
     for (run, expected) in [
@@ -59,20 +59,20 @@ fn a_promise_is_held_or_broken_or_it_is_told_why_it_was_not_judged() {
             run(&["b"], |it| it.judged_by = Some(BTreeSet::new()), empty.clone()),
             ("not judged", "no entry of the contract refers to it"),
         ),
-        (run(&["b"], |it| it.judged_by = None, empty), ("not judged", "no scenario of this run looked at it")),
+        (run(&["b"], |it| it.judged_by = None, empty), ("not judged", "no scenario of this run checked it")),
     ] {
-        let (word, why) = said(&run);
+        let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
     }
 }
 
-/// A check that held behind a fault without proof says nothing.
+/// A check that held after an unproven fault does not count.
 #[test]
-fn what_an_unproven_fault_has_not_broken_has_not_held() {
+fn a_promise_does_not_hold_after_an_unproven_fault() {
     let mut seen = observations(Outcome::Held);
     seen.faults[0].effect = gauntlet_core::Proof::Missing("not seen".into());
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(said(&run), ("not judged", "inconclusive in a".to_owned()));
+    assert_eq!(word_and_reason(&run), ("not judged", "inconclusive in a".to_owned()));
 }
 
 #[test]
@@ -81,14 +81,14 @@ fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
     let open = seen.checks[0].check.named("other").not_judged(Finding::message("a stand-in answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(said(&run), ("partly judged", "what was judged held; open: a stand-in answers".to_owned()));
+    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged held; open: a stand-in answers".to_owned()));
 }
 
 #[test]
-fn what_an_absent_program_has_to_keep_is_configured_in_every_report_and_broken_where_it_is_not() {
+fn a_promise_of_an_absent_program_is_configured_or_broken() {
     let absent = |it: &mut Promised| it.absent_program = Some("shop/web".into());
     let (held, folder) = (run(&["a"], absent, with(Outcome::Held)), std::path::Path::new("r"));
-    assert_eq!(said(&held), ("configured, not proven", "shop/web has to keep it, and did not run".to_owned()));
+    assert_eq!(word_and_reason(&held), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
     for report in [
         crate::table::render(&held, folder, false),
         crate::table::promises(&held),
@@ -98,12 +98,12 @@ fn what_an_absent_program_has_to_keep_is_configured_in_every_report_and_broken_w
     ] {
         assert!(report.contains("configured, not proven"), "{report}");
     }
-    assert_eq!(said(&run(&["a"], absent, with(Outcome::Broken))).0, "broken");
+    assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Broken))).0, "broken");
 }
 
-/// Nobody knows whether a cluster has a program that is no part of the deployment. What it did shows it.
+/// Whether a cluster has a program outside the deployment is unknown; only observed behaviour proves it.
 #[test]
-fn a_program_without_a_stand_in_has_kept_what_the_running_system_shows() {
+fn observed_behaviour_proves_a_promise_of_an_external_program() {
     let setting = || Finding::Conformance { properties: vec!["rule".into()], differences: vec![] };
     let of = |findings: Vec<Finding>| {
         let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
@@ -112,17 +112,17 @@ fn a_program_without_a_stand_in_has_kept_what_the_running_system_shows() {
         let check = seen.checks[0].check.clone();
         seen.checks = findings.into_iter().map(|finding| check.held(finding)).collect();
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
-        said(&RunModel::of(&events.map(|event| Record::new(0, event)))).0
+        word_and_reason(&RunModel::of(&events.map(|event| Record::new(0, event)))).0
     };
     assert_eq!(of(vec![setting()]), "configured, not proven");
     assert_eq!(of(vec![setting(), Finding::message("a pod was refused")]), "held");
 }
 
 #[test]
-fn promises_of_another_system_are_told_and_not_counted() {
+fn promises_of_another_system_are_listed_but_not_counted() {
     let elsewhere = |it: &mut Promised| it.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
-    assert_eq!(said(&run), ("not judged", "the system depot judges it".to_owned()));
+    assert_eq!(word_and_reason(&run), ("not judged", "the system depot judges it".to_owned()));
     assert_eq!(headline(&of(&run)).as_deref(), Some("0 of 0 promises of this overlay judged"));
 }
 

@@ -1,4 +1,4 @@
-//! Scenarios checked again, in words: differences first.
+//! Text output of a recheck, differences first.
 
 use crate::table::printable;
 use crate::text::check::{detail, title, word};
@@ -6,7 +6,7 @@ use crate::text::verdict::control;
 use gauntlet_core::checks::recheck::{Recheck, Row};
 use std::fmt::Write as _;
 
-/// What became of each scenario. `all` tells results that are the same, too.
+/// Renders each rechecked scenario. `all` also lists unchanged results.
 pub fn render(scenarios: &[Recheck], all: bool) -> String {
     let mut text = String::new();
     let (differ, same): (Vec<&Recheck>, Vec<&Recheck>) = scenarios.iter().partition(|recheck| recheck.differs());
@@ -31,7 +31,7 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
         let _ = writeln!(text, "  {same} results are the same");
     }
     if recheck.rows.is_empty() && recheck.controls.is_empty() {
-        let _ = writeln!(text, "  nothing was saved from which it could be checked again");
+        let _ = writeln!(text, "  no data was saved for a recheck");
     }
     if !recheck.kept.is_empty() {
         let mut promises: Vec<&str> = recheck.kept.iter().map(|result| result.check.promise.as_str()).collect();
@@ -40,7 +40,7 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
         let (number, promises) = (recheck.kept.len(), promises.join(", "));
         let _ = writeln!(
             text,
-            "  {number} results count as they did then, since nothing was saved for them; of {promises}"
+            "  {number} results were not rechecked, since no data was saved for them; promises: {promises}"
         );
         for kept in recheck.kept.iter().filter(|_| all) {
             let _ = writeln!(text, "    {} ({})", title(kept), word(kept));
@@ -80,15 +80,18 @@ mod tests {
         let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: held → broken\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
         assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 results are the same\n"), "{text}");
-        assert!(!text.contains('\u{1b}'), "what a system says cannot command the terminal");
+        assert!(!text.contains('\u{1b}'), "escape sequences are stripped");
     }
 
     #[test]
-    fn what_was_not_checked_again_is_said_plainly() {
+    fn results_without_saved_data_are_reported() {
         let seen = observations(Outcome::Held);
         let text = render(&[recheck("a", &seen.judge(), &seen, &[])], true);
-        assert!(text.contains("nothing was saved from which it could be checked again"), "{text}");
-        assert!(text.contains("1 results count as they did then"), "{text}");
-        assert!(text.contains("of redis.failover\n    a replica takes over from the lost primary (held)"), "{text}");
+        assert!(text.contains("no data was saved for a recheck"), "{text}");
+        assert!(text.contains("1 results were not rechecked"), "{text}");
+        assert!(
+            text.contains("promises: redis.failover\n    a replica takes over from the lost primary (held)"),
+            "{text}"
+        );
     }
 }

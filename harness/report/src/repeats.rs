@@ -1,5 +1,4 @@
-//! Scenarios that ran several times: how often they passed, how sure that is, and the repetitions side by side where they
-//! differ.
+//! Repeated scenarios: the pass rate with its confidence interval, and the individual repetitions if they differ.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
@@ -14,7 +13,7 @@ use std::time::Duration;
 pub struct Repeated {
     pub scenario: String,
     pub passed: u32,
-    /// Repetitions that say something: all but those that were skipped.
+    /// Number of repetitions that were not skipped.
     pub judged: u32,
     /// Names of the metrics, as [`Repetition::metrics`] has their values.
     pub metrics: Vec<String>,
@@ -29,7 +28,7 @@ pub struct Repetition {
     pub took: String,
     /// Empty where it was not measured.
     pub metrics: Vec<String>,
-    /// What was broken, or why nothing can be said.
+    /// The broken checks, or why the repetition was not judged.
     pub found: Vec<String>,
 }
 
@@ -52,14 +51,14 @@ impl Repeated {
         )
     }
 
-    /// Whether not all repetitions came to the same.
+    /// Whether the repetitions differ in verdict or findings.
     pub fn differs(&self) -> bool {
         self.repetitions.windows(2).any(|pair| pair[0].verdict != pair[1].verdict || pair[0].found != pair[1].found)
     }
 }
 
-/// The interval by Wilson's score in which the true share lies at 95 % confidence. Unlike the plain approximation it says
-/// something sensible where everything passed or nothing did, and with few repetitions. (Wilson 1927.)
+/// The Wilson score interval of the pass rate at 95 % confidence (Wilson 1927). Unlike the normal approximation, it
+/// works for rates of 0 or 100 % and for few repetitions.
 pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
     const Z: f64 = 1.959_964;
     if of == 0 {
@@ -187,7 +186,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn skipped_repetitions_say_nothing() {
+    fn skipped_repetitions_are_not_counted() {
         let skipped = || Verdict::Skipped { reason: SkipReason::Stopped };
         let none = gauntlet_core::Observations::default;
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];

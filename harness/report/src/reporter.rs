@@ -1,17 +1,17 @@
-//! Reports of a run while it is under way: one model of the run is kept for all of them.
+//! Feeds the events of a running run to all reporters, which share one run model.
 
 use crate::model::RunModel;
 use gauntlet_core::event::{Consumer, Record};
 
-/// Makes one report.
+/// Produces one report.
 pub trait Reporter: Send {
-    /// An event as it happens; `run` knows of it already.
+    /// Handles an event as it happens. `run` already includes it.
     fn event(&mut self, _record: &Record, _run: &RunModel) {}
 
     /// Called once after the last event.
     ///
     /// # Errors
-    /// What could not be written, and where.
+    /// The report could not be written.
     fn finish(&mut self, run: &RunModel) -> Result<(), String>;
 }
 
@@ -36,7 +36,7 @@ impl Consumer for Reporters {
         }
     }
 
-    /// Every report is finished, also where another fails.
+    /// Finishes every report, even if one fails.
     fn finish(&mut self) -> Result<(), String> {
         let errors = self.reporters.iter_mut().filter_map(|reporter| reporter.finish(&self.run).err());
         let errors: Vec<String> = errors.collect();
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn every_report_is_finished_whatever_becomes_of_the_others() {
+    fn every_report_is_finished_even_if_one_fails() {
         let finished = Arc::new(Mutex::new(0));
         let mut reporters = Reporters::new(vec![Box::new(Full(finished.clone())), Box::new(Full(finished.clone()))]);
         reporters.consume(&Record::new(1, Event::Interrupted));

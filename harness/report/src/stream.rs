@@ -1,12 +1,11 @@
-//! Events as they happen, for other programs: one JSON object a line, as in `events.jsonl`. `reports/schema/` tells what
-//! can be in a line.
+//! Streams events to other programs as JSON Lines, as in `events.jsonl`. The schema is in `reports/schema/`.
 
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use gauntlet_core::event::Record;
 use std::io::Write;
 
-/// Writes every event to `out` at once. A reader that goes away ends the stream, not the run.
+/// Writes each event to `out` immediately. A write error, such as a closed pipe, ends the stream but not the run.
 pub struct Stream<W> {
     out: Option<W>,
 }
@@ -48,7 +47,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_goes_away_does_not_end_the_run() {
+    fn a_write_error_does_not_end_the_run() {
         let full = std::fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
         let mut stream = Stream::new(full);
         stream.event(&Record::new(5, Event::Interrupted), &RunModel::default());

@@ -1,4 +1,4 @@
-//! The verdicts of a run as a person reads them.
+//! The final table of a run's verdicts, as text.
 
 use crate::baseline;
 use crate::model::{RunModel, ScenarioOutcome};
@@ -14,20 +14,20 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
-/// Letters in a line. Logs of CI systems wrap longer ones; the page has everything whole.
+/// Maximum line width in characters. CI logs wrap longer lines; the HTML report has the full text.
 pub const WIDTH: usize = 160;
 
-/// How many of the things that took longest are shown.
+/// How many of the longest stages and phases are shown.
 const LONGEST: usize = 6;
 
-/// Metrics shown of a scenario: those that came closest to their limits.
+/// Number of metrics shown per scenario, closest to their limits first.
 const METRICS: usize = 3;
 
-/// Lines that say why a scenario did not pass, and of these, lines for one reason.
+/// Maximum lines of reasons per scenario, and per single reason.
 const REASONS: usize = 10;
 const OF_ONE_REASON: usize = 3;
 
-/// The final table, what was found, and where the rest is. `colour` marks the verdicts.
+/// Renders the final table, the findings and the report's path. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     let mut text = String::new();
     let width = run.outcomes.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
@@ -38,7 +38,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     text.push_str(&reasons_of_skips(run, &skipped));
     for name in run.unjudged() {
-        let _ = writeln!(text, "  {name:width$}  no verdict: the run ended before");
+        let _ = writeln!(text, "  {name:width$}  no verdict: the run ended early");
     }
     if run.outcomes.is_empty() {
         for error in &run.errors {
@@ -76,14 +76,14 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     let times: Vec<String> = run.times.in_all().into_iter().take(LONGEST).map(|(what, ms)| spent(what, ms)).collect();
     if !times.is_empty() {
-        let _ = writeln!(text, "time went to: {}", times.join(", "));
+        let _ = writeln!(text, "time spent: {}", times.join(", "));
     }
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
     let _ = writeln!(text, "{seed}report: {}", folder.display());
     text
 }
 
-/// Every promise with what became of it and why, by the sections of the document: for whoever wants all of it.
+/// Renders every promise with its result and reason, by document section, for verbose output.
 pub fn promises(run: &RunModel) -> String {
     let promises = run.judged_promises();
     let mut text = String::new();
@@ -100,7 +100,7 @@ pub fn promises(run: &RunModel) -> String {
 }
 
 fn spent(what: &str, ms: u64) -> String {
-    // Whole seconds: nobody compares these.
+    // Whole seconds are precise enough here.
     format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
 }
 
@@ -109,7 +109,7 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
     let name = &outcome.scenario;
     let start = |word: &str| format!("  {name:width$}  {word} {took:>7}  ");
     let word = format!("{:12}", outcome.verdict.word());
-    // What colours the word takes no room.
+    // Colour codes have no width.
     let metrics = metrics(outcome, WIDTH.saturating_sub(start(&word).chars().count()));
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
     let _ = writeln!(text, "{}", (start(&word) + &metrics).trim_end());
@@ -156,12 +156,12 @@ fn lines(text: &str) -> Vec<String> {
     text.lines().map(str::to_owned).collect()
 }
 
-/// As much of a text as a line has room for behind an indentation.
+/// Truncates a text to one line at this indentation.
 fn fitting(text: &str, indentation: usize) -> String {
     shortened(&printable(text).replace('\n', " "), WIDTH - indentation - 1)
 }
 
-/// A text over several lines behind an indentation, each but the first a little further in. What does not fit is on the page.
+/// Wraps a text at this indentation, with a hanging indent. Text beyond the line limit is truncated.
 fn wrapped(text: &str, indentation: usize) -> Vec<String> {
     let text = printable(text);
     let own = text.len() - text.trim_start().len();
@@ -178,7 +178,7 @@ fn wrapped(text: &str, indentation: usize) -> Vec<String> {
     }
 }
 
-/// A command over several lines, as a shell takes it.
+/// Wraps a command with shell line continuations.
 fn continued(command: &str) -> String {
     let mut text = String::new();
     let mut room = WIDTH - "      run again: ".len();
@@ -194,7 +194,7 @@ fn continued(command: &str) -> String {
     text.trim_end().to_owned()
 }
 
-/// How often a scenario passed; where its repetitions differ, what each of them came to.
+/// A scenario's pass rate, and each repetition's result if they differ.
 fn repetitions(repeated: &Repeated) -> String {
     let mut text = format!("{}: {}\n", repeated.scenario, repeated.rate());
     if !repeated.differs() {
@@ -221,14 +221,13 @@ fn repetitions(repeated: &Repeated) -> String {
     text
 }
 
-/// The metrics that say most, as far as `room` letters hold them whole: how close a value came to its limit tells what nearly broke,
-/// or did.
+/// The most relevant metrics that fit in `room` characters, ordered by how close each is to its limit.
 fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     let share = |metric: &Metric| metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE));
-    // Nothing lost and no time taken is only worth a word where something was allowed.
+    // Zero values are shown only if they have a limit.
     let says_something = |metric: &&Metric| metric.limit.is_some() || !reads_as_zero(metric);
     let mut metrics: Vec<&Metric> = outcome.metrics.iter().filter(says_something).collect();
-    // Of those without a limit, the longest times without an answer say most.
+    // Among metrics without a limit, the longest unavailability comes first.
     let gap = |metric: &Metric| if metric.id.as_str() == names::LONGEST_UNAVAILABILITY { metric.value } else { -1.0 };
     metrics.sort_by(|one, other| share(other).total_cmp(&share(one)).then(gap(other).total_cmp(&gap(one))));
     let mut text = String::new();
@@ -242,7 +241,7 @@ fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     text
 }
 
-/// The text without characters that would command a terminal: what systems under test say is not trusted.
+/// Strips control characters other than newlines, since output of the system under test is untrusted.
 pub fn printable(text: &str) -> String {
     text.chars().filter(|c| *c == '\n' || !c.is_control()).collect()
 }
@@ -287,7 +286,7 @@ mod tests {
         assert!(text.contains("  a  inconclusive"), "{text}");
         assert!(text.contains("      unconfirmed, looks broken: a replica takes over from the lost primary"), "{text}");
         assert!(!text.contains("passed") && !text.contains("failed"), "{text}");
-        assert!(text.contains("1 of 1 promises are unconfirmed and decide nothing"), "{text}");
+        assert!(text.contains("1 of 1 promises are unconfirmed and affect no verdict"), "{text}");
     }
 
     #[test]
@@ -300,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_command_is_continued_as_a_shell_takes_it() {
+    fn a_long_command_is_wrapped_with_line_continuations() {
         let command = format!("gauntlet run {}", "--expect-digest 0123456789 ".repeat(20));
         let text = continued(command.trim_end());
         assert!(text.lines().count() > 2 && text.lines().all(|line| line.len() <= WIDTH), "{text}");
@@ -309,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_reason_goes_on_in_the_next_line() {
+    fn a_long_reason_is_wrapped() {
         assert_eq!(wrapped("  short", 6), ["  short"]);
         let text = format!("  expected: {}the end", "a little more ".repeat(12));
         let lines = wrapped(&text, 6);
@@ -351,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_system_says_cannot_command_the_terminal() {
+    fn escape_sequences_in_system_output_are_stripped() {
         assert!(!render(&every_verdict(), Path::new("r"), false).contains('\u{1b}'));
     }
 

@@ -1,4 +1,4 @@
-//! What happened in one scenario, in order.
+//! The events of one scenario, in order.
 
 use gauntlet_core::check::Moment;
 use gauntlet_core::event::{Event, Phase};
@@ -8,7 +8,7 @@ use gauntlet_core::verdict::FaultId;
 use gauntlet_core::{Check, CheckResult};
 use std::collections::BTreeMap;
 
-/// Something and when it was, in milliseconds since 1970.
+/// A value with its time, in milliseconds since the Unix epoch.
 pub type At<T> = (u64, T);
 
 #[derive(Debug, Default, PartialEq)]
@@ -75,7 +75,7 @@ impl ScenarioTimeline {
         }
     }
 
-    /// The moment that times are counted from: the first fault, or the beginning.
+    /// The origin of relative times: the first fault, or else the start of the scenario.
     pub fn zero_ms(&self) -> u64 {
         self.faults.first().map_or(self.from_ms, |fault| fault.from_ms)
     }
@@ -86,12 +86,12 @@ impl ScenarioTimeline {
     }
 }
 
-/// The moments at which promises were broken. What is not confirmed is not broken.
+/// The moments at which promises were broken. Unconfirmed promises do not count.
 pub fn moments(results: &[CheckResult]) -> impl Iterator<Item = (&CheckResult, &Moment)> {
     results.iter().filter(|result| result.is_broken()).filter_map(|result| Some((result, result.moment.as_ref()?)))
 }
 
-/// Seconds from the moment that times are counted from.
+/// Formats the offset from `zero_ms` in seconds.
 pub fn offset(at_ms: u64, zero_ms: u64) -> String {
     let sign = if at_ms < zero_ms { '−' } else { '+' };
     format!("{sign}{:.1} s", at_ms.abs_diff(zero_ms) as f64 / 1000.0)

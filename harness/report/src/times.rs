@@ -1,13 +1,13 @@
-//! Where the time of a run went: the phases of its scenarios, and the stages around them.
+//! Time spent in a run, by scenario phase and by stage.
 
 use gauntlet_core::event::{Event, Phase, Record, Stage};
 use std::collections::BTreeMap;
 
-/// Every phase, in the order in which they come.
+/// Every phase, in execution order.
 pub const PHASES: [Phase; 7] =
     [Phase::SteadyState, Phase::Control, Phase::Inject, Phase::Observe, Phase::Heal, Phase::Recovery, Phase::Judge];
 
-/// Times in milliseconds. What several clusters did at once counts for each of them.
+/// Durations in milliseconds. Concurrent work on several clusters is summed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Times {
     scenarios: BTreeMap<String, BTreeMap<Phase, u64>>,
@@ -35,12 +35,12 @@ impl Times {
         *phases.entry(phase).or_default() += at_ms.saturating_sub(began_ms);
     }
 
-    /// What a scenario spent in a phase, however often it came back to it; `None` where it never was in it.
+    /// Total time that a scenario spent in a phase; `None` if it never entered it.
     pub fn of(&self, scenario: &str, phase: Phase) -> Option<u64> {
         self.scenarios.get(scenario)?.get(&phase).copied()
     }
 
-    /// Everything that took time, the longest first.
+    /// Phases and stages with their total time, longest first.
     pub fn in_all(&self) -> Vec<(&'static str, u64)> {
         let of_phases = PHASES.iter().map(|phase| {
             let took = self.scenarios.values().filter_map(|phases| phases.get(phase)).sum();

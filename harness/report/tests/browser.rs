@@ -1,5 +1,5 @@
-//! The page in a real browser: a recorded run with a broken promise loads without a word on the console, its links lead
-//! somewhere, what it shows is what the events say, and keys work.
+//! Tests the HTML report in a real browser: a recorded run with a broken promise loads without console output, its
+//! links resolve, its content matches the events, and keyboard controls work.
 //!
 //! Chromium is installed where that is possible; elsewhere these tests are ignored.
 
@@ -23,16 +23,16 @@ fn load(script: &str) -> Loaded {
     browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]))
 }
 
-/// Values of an attribute, wherever it stands.
+/// All values of an attribute in the document.
 fn attributes(dom: &str, name: &str) -> Vec<String> {
     let wanted = format!(" {name}=\"");
     dom.split(&wanted).skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())).collect()
 }
 
-fn the_page_loads_without_a_word_on_the_console() {
+fn the_page_loads_without_console_output() {
     let loaded = load("");
     assert_eq!(loaded.console, Vec::<String>::new());
-    assert!(loaded.dom.contains("data-ready=\"yes\""), "the script did not come to its end");
+    assert!(loaded.dom.contains("data-ready=\"yes\""), "the script did not finish");
 }
 
 fn an_error_on_the_console_would_be_seen() {
@@ -61,7 +61,7 @@ fn links_lead_to_elements_of_the_page_or_files_of_the_run() {
     }
 }
 
-fn every_citation_leads_to_what_the_document_says() {
+fn every_citation_links_to_its_passage() {
     let script = "const cited = [...document.querySelectorAll('cite')].map((cite) => {
           const link = cite.querySelector('a'), target = link && document.querySelector(`.passage[id='${link.hash.slice(1)}']`);
           return { link: link?.hash, within: cite.closest('section')?.className, says: target?.textContent };
@@ -101,21 +101,21 @@ fn metrics_on_the_page_equal_those_of_the_events() {
     }
 }
 
-fn every_chart_says_what_its_heights_mean() {
+fn every_chart_has_labels() {
     let browser = Browser::find();
     let listen = "<script>const draw = CanvasRenderingContext2D.prototype.fillText;
         CanvasRenderingContext2D.prototype.fillText = function (text, ...rest) {
-          if (text) (this.canvas.said ??= []).push(text);
+          if (text) (this.canvas.labels ??= []).push(text);
           return draw.call(this, text, ...rest);
         };
         setTimeout(() => {
           const canvases = [...document.querySelectorAll('.timeline canvas')];
-          document.body.dataset.said = JSON.stringify(canvases.map((canvas) => (canvas.said ?? []).length));
+          document.body.dataset.labels = JSON.stringify(canvases.map((canvas) => (canvas.labels ?? []).length));
         }, 2000);</script><script>";
     let page = page::render(&RunModel::of(&records())).unwrap().replacen("<script>", listen, 1);
-    let said = browser.load(&page).json("said");
-    let said: Vec<u64> = said.as_array().unwrap().iter().filter_map(Value::as_u64).collect();
-    assert!(said.len() > 4 && said.iter().all(|labels| *labels > 0), "labels on each chart: {said:?}");
+    let counts = browser.load(&page).json("labels");
+    let counts: Vec<u64> = counts.as_array().unwrap().iter().filter_map(Value::as_u64).collect();
+    assert!(counts.len() > 4 && counts.iter().all(|labels| *labels > 0), "labels on each chart: {counts:?}");
 }
 
 fn charts_draw_what_the_clients_recorded() {
@@ -146,7 +146,7 @@ fn keys_move_and_zoom_the_timeline() {
         const press = (key, shiftKey) => t.stage.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         const length = () => t.view.to - t.view.from;
         const seen = { whole: length() };
-        press('b'); seen.moment = t.cursor; seen.said = t.readout.textContent; seen.near = length();
+        press('b'); seen.moment = t.cursor; seen.readout = t.readout.textContent; seen.near = length();
         press('+'); seen.closer = length();
         press('ArrowRight'); seen.moved = t.cursor;
         press('0'); seen.again = length();
@@ -164,16 +164,16 @@ fn keys_move_and_zoom_the_timeline() {
         }
     }
     assert!((number("moment") - (moment_ms - zero_ms) as f64).abs() < 1.0, "{seen}");
-    assert!(seen["said"].as_str().unwrap().starts_with("+12.0 s"), "{seen}");
+    assert!(seen["readout"].as_str().unwrap().starts_with("+12.0 s"), "{seen}");
     assert!(number("near") < number("whole") && number("closer") < number("near"), "{seen}");
     assert!(number("moved") > number("moment"), "{seen}");
     assert!((number("again") - number("whole")).abs() < 1.0, "{seen}");
 }
 
-fn evidence_can_be_searched() {
+fn diagnostics_can_be_searched() {
     let script = "const field = document.querySelector('.search input'); field.value = 'redis';
         field.dispatchEvent(new Event('input'));
-        document.body.dataset.search = JSON.stringify({ said: document.querySelector('.search output').textContent,
+        document.body.dataset.search = JSON.stringify({ output: document.querySelector('.search output').textContent,
             hits: document.querySelectorAll('.hits li').length, marks: document.querySelectorAll('.hits mark').length });";
     let loaded = load(script);
     let seen: Value = loaded.json("search");
@@ -184,7 +184,7 @@ fn evidence_can_be_searched() {
         }
     }
     assert!(lines > 0);
-    assert!(seen["said"].as_str().unwrap().starts_with(&format!("{lines} lines in ")), "{lines}: {seen}");
+    assert!(seen["output"].as_str().unwrap().starts_with(&format!("{lines} lines in ")), "{lines}: {seen}");
     assert_eq!(seen["hits"], seen["marks"]);
 }
 
@@ -192,12 +192,12 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
     let script = "const field = document.querySelector('.scenario .search input'), searched = document.querySelector('.scenario .searched');
         const say = (text) => { field.value = text; field.dispatchEvent(new Event('input')); return { open: searched.open, hidden: searched.hidden }; };
         const seen = { idle: searched.hidden, found: say('redis'), none: say('nowhere to be found') };
-        seen.said = document.querySelector('.scenario .search output').textContent;
+        seen.output = document.querySelector('.scenario .search output').textContent;
         seen.parts = [...searched.querySelectorAll('li')].map((part) => [part.textContent, part.querySelector('a').getAttribute('href')]);
         document.body.dataset.searched = JSON.stringify(seen);";
     let loaded = load(script);
     let seen = loaded.json("searched");
-    assert_eq!(seen["said"], "0 lines in 0 files of what this page holds");
+    assert_eq!(seen["output"], "0 lines in 0 files of what this page holds");
     let states = serde_json::json!([true, { "open": false, "hidden": false }, { "open": true, "hidden": false }]);
     assert_eq!(serde_json::json!([seen["idle"], seen["found"], seen["none"]]), states);
     let parts = seen["parts"].as_array().unwrap();
@@ -207,11 +207,11 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
     });
     assert_eq!(parts.iter().filter_map(|part| part[1].as_str()).collect::<Vec<_>>(), cut.collect::<Vec<_>>());
     let pods = parts.iter().find(|part| part[1].as_str().unwrap().ends_with("cordum.pods.json")).unwrap();
-    let said = pods[0].as_str().unwrap();
-    assert!(said.starts_with("searched ") && said.contains(" of 195.7 KiB of cordum.pods.json"), "{said}");
+    let text = pods[0].as_str().unwrap();
+    assert!(text.starts_with("searched ") && text.contains(" of 195.7 KiB of cordum.pods.json"), "{text}");
 }
 
-/// Nothing is wider than a phone, so that nothing has to be pushed sideways to be read.
+/// Nothing is wider than a phone screen, so there is no horizontal scrolling.
 fn the_page_fits_a_phone() {
     let browser = Browser::find();
     let page = page::render(&RunModel::of(&records())).unwrap();
@@ -225,7 +225,7 @@ fn the_page_fits_a_phone() {
     assert!(drawn > 300.0 && drawn <= 390.0, "{seen}");
 }
 
-fn the_recorded_run_has_what_these_tests_are_about() {
+fn the_recorded_run_has_a_broken_check() {
     let broken = records().into_iter().filter(|record| match &record.event {
         Event::Checked { result, .. } => result.is_broken(),
         _ => false,
@@ -234,16 +234,16 @@ fn the_recorded_run_has_what_these_tests_are_about() {
 }
 
 live_test::main![
-    the_page_loads_without_a_word_on_the_console,
+    the_page_loads_without_console_output,
     an_error_on_the_console_would_be_seen,
     links_lead_to_elements_of_the_page_or_files_of_the_run,
-    every_citation_leads_to_what_the_document_says,
+    every_citation_links_to_its_passage,
     metrics_on_the_page_equal_those_of_the_events,
-    every_chart_says_what_its_heights_mean,
+    every_chart_has_labels,
     charts_draw_what_the_clients_recorded,
     keys_move_and_zoom_the_timeline,
-    evidence_can_be_searched,
+    diagnostics_can_be_searched,
     a_search_says_how_much_was_searched_and_where_the_rest_is,
     the_page_fits_a_phone,
-    the_recorded_run_has_what_these_tests_are_about,
+    the_recorded_run_has_a_broken_check,
 ];

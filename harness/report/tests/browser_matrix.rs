@@ -1,5 +1,5 @@
-//! A network matrix of some thousand cells in a real browser: what is shown is what the events say, keys and filters find
-//! the differences, and it is neither slow nor wider than a phone.
+//! Tests a network matrix of thousands of cells in a real browser: its content matches the events, keys and filters
+//! find the differences, and it is neither slow nor wider than a phone screen.
 
 mod support;
 
@@ -17,7 +17,7 @@ const DESTINATIONS: usize = 20;
 const PORTS: [u16; 3] = [80, 6379, 9121];
 const SCENARIO: &str = "network.matrix";
 
-/// Two cells differ: 7 → 3 on 6379 got through, 30 → 12 on 80 could not be told.
+/// Two cells differ: 7 → 3 on 6379 got through, and 30 → 12 on 80 is unknown.
 fn cell(from: usize, to: usize, port: u16) -> Cell {
     let (differs, outcome) = match (from, to, port) {
         (7, 3, 6379) => (true, Some(Outcome::Broken)),
@@ -54,7 +54,7 @@ fn page() -> String {
     let events = [
         Event::ScenarioStarted {
             scenario: scenario(),
-            summary: "everybody tries everything".to_owned(),
+            summary: "every source probes every destination".to_owned(),
             cluster: ClusterNeed::Shared,
             seed: Seed(1),
             deadline_ms: 1,
@@ -73,7 +73,7 @@ fn page() -> String {
     page::render(&RunModel::of(&records)).unwrap()
 }
 
-/// The page after `script` has left something in `seen`.
+/// Loads the page and runs `script`, which stores its results in `seen`.
 fn load(script: &str) -> Loaded {
     let browser = Browser::find();
     let page = page();
@@ -81,7 +81,7 @@ fn load(script: &str) -> Loaded {
     let script = format!(
         "const grid = Gauntlet.matrices[0], seen = {{}}, set = (field, value) => {{ field.value = value; field.dispatchEvent(new Event('input')); }};
          const press = (key) => grid.tds[grid.current[0]][grid.current[1]].dispatchEvent(new KeyboardEvent('keydown', {{ key, bubbles: true }}));
-         const where = () => [...grid.current]; const said = () => grid.words.textContent;
+         const where = () => [...grid.current]; const description = () => grid.words.textContent;
          {script}; document.body.dataset.seen = JSON.stringify(seen);"
     );
     let loaded = browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]));
@@ -89,7 +89,7 @@ fn load(script: &str) -> Loaded {
     loaded
 }
 
-fn every_cell_stands_in_the_grid_as_it_was_judged() {
+fn the_grid_shows_the_outcome_of_every_cell() {
     let script = "const shapes = {}; for (const td of document.querySelectorAll('.grid tbody td')) shapes[td.textContent] = (shapes[td.textContent] || 0) + 1;
         seen.shapes = shapes; seen.columns = grid.ports.length; seen.groups = grid.heads.length";
     let loaded = load(script);
@@ -102,23 +102,23 @@ fn every_cell_stands_in_the_grid_as_it_was_judged() {
     assert_eq!(seen, expected);
 }
 
-fn the_first_difference_is_told_at_once_and_keys_find_the_others() {
-    let script = "seen.first = where(); seen.said = said();
+fn the_first_difference_is_selected_and_keys_find_the_others() {
+    let script = "seen.first = where(); seen.description = description();
         press('n'); seen.next = where(); seen.focused = document.activeElement === grid.tds[30][36];
         seen.label = document.activeElement.getAttribute('aria-label');
-        press('p'); press('ArrowRight'); seen.right = where(); seen.held = said();
+        press('p'); press('ArrowRight'); seen.right = where(); seen.held = description();
         press('ArrowDown'); seen.down = where(); press('Home'); seen.home = where(); press('End'); seen.end = where();
         seen.reachable = document.querySelectorAll('.grid td[tabindex]').length";
     let loaded = load(script);
     let seen = loaded.json("seen");
     assert_eq!(seen["first"], serde_json::json!([7, 10]));
-    let said = seen["said"].as_str().unwrap();
+    let description = seen["description"].as_str().unwrap();
     for part in [
         "source-7 → a destination with a long name 3 6379/tcp",
         "expected denied (row 6379), seen open: 3 of 3 ",
         "ingress of the destination is allowed by web-in",
     ] {
-        assert!(said.contains(part), "{part} is not in {said}");
+        assert!(description.contains(part), "{part} is not in {description}");
     }
     assert_eq!((&seen["next"], &seen["focused"]), (&serde_json::json!([30, 36]), &true.into()));
     assert!(seen["label"].as_str().unwrap().starts_with("unknown: source-30 → "), "{seen}");
@@ -135,7 +135,7 @@ fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
         grid.only.checked = true; set(grid.only, 'on'); seen.only = shown();
         set(grid.from, 'SOURCE-30'); seen.from = shown();
         grid.only.checked = false; set(grid.only, 'on'); set(grid.to, 'name 12 '); seen.both = shown();
-        set(grid.from, 'nobody'); seen.none = grid.places().length; set(grid.from, ''); set(grid.to, ''); seen.all = shown()";
+        set(grid.from, 'no-match'); seen.none = grid.places().length; set(grid.from, ''); set(grid.to, ''); seen.all = shown()";
     let loaded = load(script);
     let seen = loaded.json("seen");
     let only = serde_json::json!({"cells": 4, "heads": 2, "words": "4 cells shown, 2 differ", "at": [7, 10]});
@@ -148,7 +148,7 @@ fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
     assert_eq!((seen["all"]["cells"].as_u64(), seen["all"]["heads"].as_u64()), (Some(2400), Some(20)));
 }
 
-/// Filtering thousands of cells must not be felt, and their page must not become a burden to load.
+/// With thousands of cells, filtering must stay fast and the page small.
 fn thousands_of_cells_stay_usable() {
     let bytes = page().len();
     assert!(bytes < 600_000, "{bytes} bytes");
@@ -168,8 +168,8 @@ fn a_wide_matrix_does_not_widen_a_phone() {
 }
 
 live_test::main![
-    every_cell_stands_in_the_grid_as_it_was_judged,
-    the_first_difference_is_told_at_once_and_keys_find_the_others,
+    the_grid_shows_the_outcome_of_every_cell,
+    the_first_difference_is_selected_and_keys_find_the_others,
     only_differences_are_shown_on_demand_and_names_narrow_it_further,
     thousands_of_cells_stay_usable,
     a_wide_matrix_does_not_widen_a_phone,

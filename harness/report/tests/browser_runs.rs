@@ -1,5 +1,5 @@
-//! The page in a real browser, for runs of other kinds than the recorded one: one that died in its set-up, repetitions that
-//! differ, figures against a baseline; and as people with other screens see it.
+//! Tests the HTML report in a real browser for variations of the recorded run (a failed set-up, repetitions that
+//! differ, metrics against a baseline) and for other screens.
 
 mod support;
 
@@ -16,8 +16,8 @@ fn records() -> Vec<Record> {
     event::parse(include_str!("runs/failed.jsonl")).unwrap()
 }
 
-/// The page of these records after `script` has left what it saw under `seen`; nothing may be said on the console, and
-/// no link to a place on the page may lead nowhere.
+/// Loads the page of these records and returns the value of `script`. Asserts that the console is empty and that every
+/// link within the page resolves.
 fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
     let browser = Browser::find();
     let page = page::render(&RunModel::of(records)).unwrap();
@@ -46,8 +46,7 @@ fn a_run_that_died_in_its_set_up_says_why_on_its_first_screen() {
     let seen = seen(&records, &["--window-size=1280,800"], script);
     assert_eq!(seen["badge"], "inconclusive");
     let first = seen["first"].as_str().unwrap();
-    for expected in ["could not create what must exist first", "cannot create namespace cordum", "use another context"]
-    {
+    for expected in ["could not create the prerequisites", "cannot create namespace cordum", "use another context"] {
         assert!(first.contains(expected), "{expected} is not in {first}");
     }
     assert!(seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");
@@ -101,9 +100,9 @@ fn metrics_against_a_baseline_are_shown_with_their_change() {
     let comparison = Comparison { baseline: "baseline.jsonl".into(), level: 0.05, fails: true, metrics: vec![metric] };
     let compared = Record::new(records().last().unwrap().at_ms, Event::BaselineCompared(comparison));
     let records: Vec<Record> = records().into_iter().chain([compared]).collect();
-    let script = "({ told: text('section[aria-labelledby=baseline] p'), row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
+    let script = "({ summary: text('section[aria-labelledby=baseline] p'), row: [...document.querySelectorAll('.compared tbody tr > *')].map((cell) => cell.textContent), visible: document.querySelector('.compared').getBoundingClientRect().height > 20 })";
     let seen = seen(&records, &[], script);
-    assert!(seen["told"].as_str().unwrap().starts_with("1 regressed; against baseline.jsonl"), "{seen}");
+    assert!(seen["summary"].as_str().unwrap().starts_with("1 regressed; against baseline.jsonl"), "{seen}");
     let row: Vec<&str> = seen["row"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
     assert_eq!(row[..2], ["regressed", "failover time, redis.failover"]);
     assert!(row[2].starts_with("39 s") && row[3].starts_with("9.5 s") && row[4].contains("4.11 times"), "{row:?}");
@@ -132,7 +131,7 @@ fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
     assert_eq!(seen, expected);
 }
 
-fn what_failed_first_is_told_on_the_first_screen() {
+fn the_first_failure_is_on_the_first_screen() {
     let script = "(() => { const box = document.querySelector('.failures .what').getBoundingClientRect(); return { top: box.top, bottom: box.bottom, high: innerHeight, says: text('.failures .what') }; })()";
     let seen = seen(&records(), &["--window-size=1280,800"], script);
     assert!(seen["high"].as_f64().unwrap() <= 800.0, "{seen}");
@@ -140,7 +139,7 @@ fn what_failed_first_is_told_on_the_first_screen() {
     assert!(seen["says"].as_str().unwrap().starts_with("Broken: With cluster-node-timeout 5000"), "{seen}");
 }
 
-/// Where the scheme is dark, what is written stands out from what it is written on, in words and in charts.
+/// In the dark scheme, text and charts have enough contrast.
 fn a_dark_scheme_is_dark_and_can_be_read() {
     let script = "(() => {
         const light = (colour) => { const [r, g, b] = colour.match(/[\\d.]+/g).map(Number).map((c) => { c /= 255; return c <= .03928 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4; }); return .2126 * r + .7152 * g + .0722 * b; };
@@ -163,6 +162,6 @@ live_test::main![
     repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios,
     metrics_against_a_baseline_are_shown_with_their_change,
     a_link_to_a_skipped_scenario_opens_the_table_that_says_why,
-    what_failed_first_is_told_on_the_first_screen,
+    the_first_failure_is_on_the_first_screen,
     a_dark_scheme_is_dark_and_can_be_read,
 ];

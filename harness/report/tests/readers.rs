@@ -1,5 +1,5 @@
-//! What we write for machines, read by parsers that others use: JUnit by the schema of Jenkins and by junitparser, events
-//! by a validator of JSON schemas.
+//! Tests machine-readable output with third-party parsers: JUnit with Jenkins's schema and junitparser, events with a
+//! JSON Schema validator.
 
 mod support;
 
@@ -19,7 +19,7 @@ fn records() -> Vec<Record> {
     event::parse(include_str!("runs/failed.jsonl")).unwrap()
 }
 
-/// What the parsers see of these records' JUnit file.
+/// Renders these records as JUnit and returns the parsers' result.
 fn junit_of(records: &[Record]) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("junit.xml");
@@ -30,7 +30,7 @@ fn junit_of(records: &[Record]) -> Value {
 fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
     let seen = junit_of(&records());
     assert_eq!(seen["problems"], serde_json::json!([]));
-    // The scenario, and 23 promises: it has broken two, and another that it looked at held.
+    // The scenario and 23 promises, of which two are broken and one held.
     let promises = RunModel::of(&records()).judged_promises().len() as u64;
     let skipped = seen["counts"][3].as_u64().unwrap();
     assert_eq!(seen["counts"], serde_json::json!([1 + promises, 3, 0, skipped]));
@@ -70,13 +70,13 @@ fn a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error() {
     assert!(seen["cases"][1]["results"][0]["text"].as_str().unwrap().contains("not root\nuse sudo"), "{seen}");
 }
 
-/// Where the schema is published, by the version of the lines.
+/// Path of the published schema for the current event version.
 fn published() -> PathBuf {
     here(&format!("../../reports/schema/events-{}.schema.json", gauntlet_core::event::SCHEMA))
 }
 
-/// `UPDATE_SCHEMA=1 cargo test -p gauntlet-report` writes it anew. A change that makes readers of older lines misunderstand
-/// newer ones raises the version instead.
+/// `UPDATE_SCHEMA=1 cargo test -p gauntlet-report` regenerates the schema. A change that existing readers would
+/// misinterpret needs a new schema version instead.
 fn the_published_schema_is_that_of_the_events() {
     let text = format!("{}\n", serde_json::to_string_pretty(&json_schema()).unwrap());
     if std::env::var_os("UPDATE_SCHEMA").is_some() {
@@ -101,7 +101,7 @@ fn events(lines: &str) -> Value {
     python::read(&[Path::new("events"), &published(), &file])
 }
 
-fn a_recorded_run_keeps_to_the_published_schema() {
+fn a_recorded_run_matches_the_published_schema() {
     let more = r#"{"schema":2,"at_ms":5,"event":"interrupted"}
 {"schema":2,"at_ms":5,"event":"waiting","what":"a","last_seen":"b","waited_ms":1,"deadline_ms":2}
 {"schema":2,"at_ms":5,"event":"action","action":{"kind":"eviction","namespace":"n","pod":"p","granted":true},"field of a later version":1}
@@ -113,7 +113,7 @@ fn a_recorded_run_keeps_to_the_published_schema() {
     assert!(seen["kinds"].as_array().unwrap().len() > 17, "{seen}");
 }
 
-fn what_is_no_event_does_not_keep_to_the_schema() {
+fn invalid_events_do_not_match_the_schema() {
     let lines = r#"{"schema":2,"at_ms":5,"event":"no-such-event"}
 {"schema":3,"at_ms":5,"event":"interrupted"}
 {"schema":2,"event":"interrupted"}
@@ -129,6 +129,6 @@ live_test::main![
     a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error,
     the_published_schema_is_that_of_the_events,
     the_schema_names_every_kind_of_event,
-    a_recorded_run_keeps_to_the_published_schema,
-    what_is_no_event_does_not_keep_to_the_schema,
+    a_recorded_run_matches_the_published_schema,
+    invalid_events_do_not_match_the_schema,
 ];

@@ -1,8 +1,8 @@
-//! Names of pods that are the same in every run, though a Deployment gives its pods new ones each time.
+//! Pod names that are stable across runs, although a Deployment generates new ones each time.
 
-/// `web-*` of `web-98d69bb67-8kcb4`; a name that lasts stays as it is.
+/// Turns `web-98d69bb67-8kcb4` into `web-*`. Stable names are unchanged.
 pub(super) fn lasting_name(name: &str) -> String {
-    // What Kubernetes makes names of, so that they are no words.
+    // The alphabet of Kubernetes' generated suffixes, chosen so that they form no words.
     let random = |part: &str| part.chars().all(|c| "bcdfghjklmnpqrstvwxz2456789".contains(c));
     let Some((owner, _)) = name.rsplit_once('-').filter(|(_, last)| last.len() == 5 && random(last)) else {
         return name.to_owned();
@@ -17,7 +17,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pods_that_get_new_names_have_one_in_every_run() {
+    fn generated_suffixes_are_replaced_by_a_wildcard() {
         for (name, expected) in [
             ("cordum-scheduler-7d88d5d97-6tbtl", "cordum-scheduler-*"),
             ("cordum-redis-cluster-init-wtzxl", "cordum-redis-cluster-init-*"),

@@ -1,5 +1,5 @@
-//! What happened when in two runs of a scenario, side by side. Both are aligned at their first fault, since everything
-//! before it only waits for it.
+//! Compares the timelines of two runs of a scenario. Both are aligned at their first fault, since everything before it
+//! is setup.
 
 use super::names::lasting_name;
 use crate::text::check::title;
@@ -12,13 +12,13 @@ use gauntlet_core::timeline::{Action, PodState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// What comes within this of each other is the same: machines are not equally fast twice.
+/// Times within this tolerance count as equal, since timing varies between runs.
 const SAME_MS: i64 = 1000;
 
-/// Actions and changes of pods beyond this many are counted.
+/// Maximum number of actions and pod changes to list. The rest are counted.
 const SHOWN: usize = 40;
 
-/// Faults, broken promises and times without service in full; actions and changes of pods where they differ.
+/// Renders all faults, broken promises and unavailability, and the actions and pod changes that differ.
 pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
     broken(text, before, after);
     let (before, after) = (before.timeline, after.timeline);
@@ -32,14 +32,14 @@ pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
         let _ = writeln!(text, "  {}", pair.describe());
     }
     if differing.len() > SHOWN {
-        let _ = writeln!(text, "  and {} more actions and changes of pods that differ", differing.len() - SHOWN);
+        let _ = writeln!(text, "  and {} more actions and pod changes that differ", differing.len() - SHOWN);
     }
     if !same.is_empty() {
-        let _ = writeln!(text, "  {} actions and changes of pods came at the same time, within 1 s", same.len());
+        let _ = writeln!(text, "  {} actions and pod changes occurred at the same time, within 1 s", same.len());
     }
 }
 
-/// One of the runs: what happened, and what was found.
+/// One run's timeline and check results.
 #[derive(Clone, Copy)]
 pub struct Side<'a> {
     pub timeline: &'a ScenarioTimeline,
@@ -61,9 +61,9 @@ fn broken(text: &mut String, before: Side<'_>, after: Side<'_>) {
     }
 }
 
-/// The first fault of one run is held against the first of the other, whatever it hit.
+/// Pairs the faults of both runs by position, regardless of their target.
 fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline) {
-    let told = |timeline: &ScenarioTimeline, fault: Option<&FaultWindow>| {
+    let describe_window = |timeline: &ScenarioTimeline, fault: Option<&FaultWindow>| {
         let at = |ms| offset(ms, timeline.zero_ms());
         fault.map_or("none".to_owned(), |fault| {
             format!("{} to {}", at(fault.from_ms), fault.healed_ms.map_or("the end".to_owned(), at))
@@ -73,11 +73,17 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
         let (old, new) = (before.faults.get(n), after.faults.get(n));
         let mut names: Vec<&str> = [old, new].into_iter().flatten().map(|fault| fault.description.as_str()).collect();
         names.dedup();
-        let _ = writeln!(text, "  fault: {}: {} → {}", names.join(" → "), told(before, old), told(after, new));
+        let _ = writeln!(
+            text,
+            "  fault: {}: {} → {}",
+            names.join(" → "),
+            describe_window(before, old),
+            describe_window(after, new)
+        );
     }
 }
 
-/// What happens in several runs. Pods have names here that they have in every run.
+/// An event that can be matched across runs. Pod names are the stable ones.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Happening {
     Action(Action),
@@ -93,10 +99,10 @@ impl Happening {
     }
 }
 
-/// When each was; from the first fault on, in milliseconds.
+/// The times of each event, in milliseconds since the first fault.
 type Moments = BTreeMap<Happening, Vec<i64>>;
 
-/// The same thing in both runs.
+/// The times of one event in both runs.
 #[derive(Debug, PartialEq)]
 struct Pair {
     name: String,
@@ -115,7 +121,7 @@ impl Pair {
     }
 }
 
-/// The first of its kind in one run is compared with the first in the other, and so on.
+/// Pairs the nth occurrence of each event in one run with the nth in the other.
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     let none = vec![];
     let of = |moments: &Moments, what: &Happening, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
@@ -151,8 +157,7 @@ fn actions(timeline: &ScenarioTimeline) -> Moments {
     moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, Happening::Action(lasting(action)))))
 }
 
-/// Pods that came to be something else. One that is up when it is first seen was there before; our own clients are none
-/// of the system.
+/// Pod state changes. A pod that is already up when first seen is not a change. Gauntlet's client pods are excluded.
 fn changes(timeline: &ScenarioTimeline) -> Moments {
     let is_new = |state| matches!(state, PodState::Pending | PodState::Starting);
     let mut changes = Vec::new();
@@ -168,8 +173,8 @@ fn changes(timeline: &ScenarioTimeline) -> Moments {
     moments_of(timeline, changes.into_iter())
 }
 
-/// The longest time in which nothing of a client succeeded, since the first fault: for how long, from when on, and of
-/// which operations where only some were concerned.
+/// A client's longest unavailability since the first fault: its duration, its start, and the operation group if only
+/// one was affected.
 #[derive(Debug, Clone, PartialEq)]
 struct Unserved {
     ms: u64,
@@ -190,9 +195,14 @@ fn unserved(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeli
     clients.sort();
     clients.dedup();
     for client in clients {
-        let told =
+        let describe_longest =
             |longest: &BTreeMap<String, Unserved>| longest.get(client).map_or("none".to_owned(), Unserved::describe);
-        let _ = writeln!(text, "  longest without service, {client}: {} → {}", told(&old), told(&new));
+        let _ = writeln!(
+            text,
+            "  longest unavailability, {client}: {} → {}",
+            describe_longest(&old),
+            describe_longest(&new)
+        );
     }
 }
 
@@ -259,7 +269,8 @@ mod tests {
         Event::ClientSeries { scenario: A.into(), series }
     }
 
-    /// A scenario that begins at `from_ms` and has its fault two seconds later, with more at times since the fault.
+    /// A scenario that starts at `from_ms` and injects its fault two seconds later. Times in `more` are relative to the
+    /// fault.
     fn run(from_ms: u64, healed: u64, more: Vec<(u64, Event)>) -> RunModel {
         let zero = from_ms + 2_000;
         let fault = || FaultId::new("kill", 1);
@@ -278,7 +289,7 @@ mod tests {
         RunModel::of(&records)
     }
 
-    /// Two runs, in which a promise was broken so many milliseconds after the fault.
+    /// The diff of two runs, each with a promise optionally broken that many milliseconds after the fault.
     fn compared((before, old_ms): (&RunModel, Option<u64>), (after, new_ms): (&RunModel, Option<u64>)) -> String {
         let broken = |run: &RunModel, at_ms: Option<u64>| -> Vec<CheckResult> {
             let zero_ms = run.timeline(A).unwrap().zero_ms();
@@ -310,16 +321,16 @@ mod tests {
         let after = one(900_000, 19_400, 12_100, &[9, 0, 9, 9, 9]);
         let expected = "  broken: served: +5.0 s → +24.4 s
   fault: kill db-0: +0.0 s to +37.7 s → +0.0 s to +12.1 s
-  longest without service, redis: 3 s from +0.0 s (shard 1) → 1 s from +0.0 s (shard 1)
+  longest unavailability, redis: 3 s from +0.0 s (shard 1) → 1 s from +0.0 s (shard 1)
   eviction of n/web-*: granted: +12.0 s → +31.4 s
   pod db-0 ready: +13.0 s → +32.4 s
-  1 actions and changes of pods came at the same time, within 1 s
+  1 actions and pod changes occurred at the same time, within 1 s
 ";
         assert_eq!(compared((&before, Some(5_000)), (&after, Some(24_400))), expected);
     }
 
     #[test]
-    fn what_only_one_run_has_is_told_and_the_second_of_a_name_is_the_second_in_both() {
+    fn events_are_paired_by_occurrence_and_unmatched_ones_reported() {
         let twice = |second| {
             vec![
                 (1_000, eviction("web-98d69bb67-8kcb4")),
@@ -331,7 +342,7 @@ mod tests {
         let after = run(0, 4_000, twice(9_000));
         let text = compared((&before, None), (&after, None));
         assert!(text.contains("  eviction of n/web-*: granted: +5.0 s → +9.0 s\n"), "{text}");
-        assert!(text.contains("2 actions and changes of pods came at the same time"), "{text}");
+        assert!(text.contains("2 actions and pod changes occurred at the same time"), "{text}");
         let text = compared((&before, None), (&run(0, 4_000, vec![]), None));
         for expected in
             ["web-*: granted: +1.0 s → never\n", "web-*: granted: +5.0 s → never\n", "web-* pending: +7.0 s"]
@@ -341,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn times_before_the_fault_are_told_as_such() {
+    fn times_before_the_fault_are_negative() {
         for (ms, expected) in [(0, "+0.0 s"), (31_400, "+31.4 s"), (-1_500, "−1.5 s")] {
             assert_eq!(offset_of(ms), expected);
         }

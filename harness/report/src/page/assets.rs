@@ -1,4 +1,4 @@
-//! What the page brings along: styles, scripts, and the chart library, whose origin `assets/uplot/README.md` tells.
+//! Assets embedded in the page: styles, scripts and the chart library (see `assets/uplot/README.md` for its origin).
 
 pub const STYLE: &str = concat!(include_str!("../../assets/page.css"), include_str!("../../assets/matrix.css"));
 pub const SCRIPT: &str = concat!(

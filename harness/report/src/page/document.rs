@@ -1,27 +1,27 @@
-//! What the document says: one block for each promise, to which every citation on the page leads. It is on the page
-//! itself, since a document is not always at hand and the page is read without a network.
+//! The page's passages from the system's document: one block per promise, which citations link to. They are embedded
+//! because the page must work offline and without the document.
 
 use crate::model::RunModel;
 use gauntlet_core::event::Promised;
 
-/// Where the contract of a run lies, relative to its folder.
+/// Path of the contract, relative to the run's folder.
 const CONTRACT: &str = "system/system.yaml";
 
-/// A promise as its document has it.
+/// A promise with its source in the document.
 pub struct Passage {
     pub id: String,
     pub anchor: String,
-    /// Empty where a run did not tell what it goes by.
+    /// The promise's text; empty if the run did not record it.
     pub says: String,
     pub quote: Option<String>,
-    /// Where it is written, in words.
+    /// The document reference as text.
     pub reference: String,
-    /// And as an address.
+    /// The document reference as a URL.
     pub address: Option<String>,
     pub unconfirmed: bool,
 }
 
-/// Names a promise where something is said of it.
+/// A link to a promise's passage.
 pub struct Citation {
     text: String,
     pub anchor: String,
@@ -54,7 +54,7 @@ pub fn passages(run: &RunModel) -> Vec<Passage> {
     passages
 }
 
-/// The contract of this run, where the run kept it.
+/// Path of the contract, if the run saved it.
 pub fn contract(files: &[super::scenario::FileView]) -> Option<&'static str> {
     files.iter().any(|file| file.path == CONTRACT).then_some(CONTRACT)
 }
@@ -86,19 +86,19 @@ fn unknown(id: &str, document: Option<&str>) -> Passage {
     }
 }
 
-/// Whether it is a place on the web, and nothing that a link could do.
+/// Whether the URL is HTTP or HTTPS. Other schemes are unsafe in links.
 fn is_address(url: &str) -> bool {
     url.starts_with("https://") || url.starts_with("http://")
 }
 
-/// The document's address, at that place of it.
+/// The document's URL with `at` as its fragment.
 fn address(url: &str, at: Option<&str>) -> String {
     let Some(at) = at else { return url.to_owned() };
     let whole = url.split_once('#').map_or(url, |(whole, _)| whole);
     format!("{whole}#{}", at.trim_start_matches('#'))
 }
 
-/// The element of a promise on the page.
+/// The HTML id of a promise.
 fn anchor(promise: &str) -> String {
     format!("promise-{}", super::view::id(promise))
 }
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_in_the_document_takes_that_of_its_address() {
+    fn a_promises_anchor_replaces_the_url_fragment() {
         for (url, at, expected) in [
             ("https://d.example/k8s", None, "https://d.example/k8s"),
             ("https://d.example/k8s", Some("redis"), "https://d.example/k8s#redis"),

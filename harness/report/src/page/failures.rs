@@ -1,4 +1,4 @@
-//! What a person has to know first: every broken promise, and whatever else did not pass.
+//! The top of the page: every broken promise, and everything else that did not pass.
 
 use super::document::Citation;
 use super::view::anchor;
@@ -10,12 +10,12 @@ use crate::text::words::{sentence, shortened};
 use crate::timeline::offset;
 use gauntlet_core::{CheckResult, Verdict};
 
-/// One thing that a person has to know first.
+/// One entry in the list of failures.
 pub struct Failure {
     pub word: &'static str,
     pub sentence: String,
     pub detail: String,
-    /// What else was broken of the same promise in the same scenario.
+    /// Other broken results of the same promise in the same scenario.
     pub also: Vec<String>,
     pub says: Option<String>,
     pub cited: Option<Citation>,
@@ -41,7 +41,7 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
     let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Inconclusive { .. }));
     let open = open.map(|outcome| Failure {
         word: "inconclusive",
-        sentence: format!("It could not be told whether {} holds", outcome.scenario),
+        sentence: format!("{} was inconclusive", outcome.scenario),
         detail: reasons(&outcome.verdict, &outcome.observations).join("\n"),
         also: outcome.unconfirmed().iter().map(|line| first_screen(line)).collect(),
         says: None,
@@ -74,7 +74,7 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         sentence: broken.sentence(),
         detail: first_screen(&sentence(&broken::seen(broken.lead))),
         also: broken.others.iter().map(|result| also(result)).collect(),
-        // Where there is no other sentence, it is the promise.
+        // Without a summary, the headline already shows the promise.
         says: broken.says.filter(|_| summary(broken.lead).is_some()).map(str::to_owned),
         cited: Some(Citation::of(run, &broken.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
@@ -93,7 +93,7 @@ fn also(result: &CheckResult) -> String {
     first_screen(&summary(result).unwrap_or_else(|| sentence(&broken::seen(result))))
 }
 
-/// As much as the first screen has room for; the whole stands with the checks of the scenario.
+/// Truncates a text for the top of the page. The scenario's checks have the full text.
 fn first_screen(text: &str) -> String {
     shortened(text, 180)
 }

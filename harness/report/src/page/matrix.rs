@@ -1,5 +1,5 @@
-//! What the template shows of a network matrix: what differs with its explanation first, then all of it as a grid of
-//! sources by destinations and ports.
+//! The view of a network matrix: unexpected cells with explanations, then the full grid of sources by destinations and
+//! ports.
 
 use crate::text::matrix::{finding, policies, port, seen, tally};
 use gauntlet_core::Outcome;
@@ -8,7 +8,7 @@ use gauntlet_core::matrix::{Cell, Matrix};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// Differences that stand above the grid, and how many more can be unfolded; the grid has all of them.
+/// How many differences are listed above the grid, and how many more can be expanded. The grid has all of them.
 const LISTED: usize = 12;
 const UNFOLDED: usize = 200;
 
@@ -23,11 +23,11 @@ pub struct MatrixView {
     /// `6379/tcp`, destination by destination.
     pub ports: Vec<String>,
     pub rows: Vec<Row>,
-    /// What each cell of the grid is about, as JSON for the script.
+    /// Details of each cell, as JSON for the script.
     pub data: String,
 }
 
-/// Cells of one source and destination that are not what was expected, and are so for the same reason.
+/// Unexpected cells with the same source, destination and reason.
 #[derive(Debug, PartialEq)]
 pub struct Difference {
     pub word: &'static str,
@@ -41,34 +41,34 @@ pub struct Difference {
     pub policies: Vec<String>,
 }
 
-/// One source; a place is empty where nothing was asked.
+/// One source's row. A cell is `None` if the matrix does not have it.
 pub struct Row {
     pub from: String,
     pub cells: Vec<Option<Sign>>,
 }
 
-/// How a cell looks: a shape for those who see no colours, and a class for those who do.
+/// A cell's appearance: a CSS class for colour, and a shape for colour-blind readers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sign {
     pub class: &'static str,
     pub shape: &'static str,
 }
 
-/// The data of the grid. Sentences that many cells share stand once.
+/// The grid's data. Texts shared by several cells are stored once.
 #[derive(Serialize)]
 struct Grid<'a> {
     /// `destination port/protocol` by column.
     columns: Vec<String>,
     sources: Vec<&'a str>,
     texts: Vec<String>,
-    /// By row and column: verdict, expected and seen as places among `texts`, and what explains a difference.
+    /// By row and column: the verdict, expected and seen as indexes into `texts`, and the explanation of a difference.
     cells: Vec<Vec<Option<CellData>>>,
 }
 
 #[derive(Serialize)]
 struct CellData(&'static str, usize, usize, String, Vec<String>);
 
-/// A destination and one of its ports, as the grid's columns are told apart.
+/// A column's key: a destination and one of its ports.
 type Column<'a> = (&'a str, String);
 
 impl MatrixView {
@@ -139,7 +139,7 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
         Some(Outcome::Held) => ("held", "as expected"),
         Some(Outcome::Broken | Outcome::Accepted) => ("broken", "broken"),
         Some(Outcome::Unknown | Outcome::NotJudged) => ("unknown", "unknown"),
-        Some(Outcome::Unconfirmed) => ("unconfirmed", "unlike an unconfirmed table"),
+        Some(Outcome::Unconfirmed) => ("unconfirmed", "differs from an unconfirmed table"),
         None => ("open", "left open"),
     }
 }
@@ -162,23 +162,23 @@ fn expected(cell: &Cell) -> String {
     }
 }
 
-/// Broken ones first. Ports of one connection that differ alike are told together.
+/// The differences, broken ones first. Ports of one connection with the same difference are merged.
 fn differences(matrix: &Matrix) -> Vec<Difference> {
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();
     differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Broken));
-    let mut told: Vec<Difference> = Vec::new();
+    let mut merged: Vec<Difference> = Vec::new();
     for cell in differing {
         let this = difference(cell);
         let alike = |other: &&mut Difference| {
             (&other.from, &other.to, other.word) == (&this.from, &this.to, this.word)
                 && (&other.expected, &other.seen, &other.policies) == (&this.expected, &this.seen, &this.policies)
         };
-        match told.iter_mut().find(alike) {
+        match merged.iter_mut().find(alike) {
             Some(other) => other.ports.extend(this.ports),
-            None => told.push(this),
+            None => merged.push(this),
         }
     }
-    told
+    merged
 }
 
 fn difference(cell: &Cell) -> Difference {
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn cells_find_their_place_whatever_their_order() {
+    fn cells_are_placed_regardless_of_order() {
         let held = Some(Outcome::Held);
         let cells = vec![
             cell("api", "db", 5432, held),
@@ -267,14 +267,14 @@ mod tests {
     }
 
     #[test]
-    fn sentences_that_cells_share_stand_once() {
+    fn shared_texts_are_stored_once() {
         let cells = (1..=500).map(|port| cell("api", "db", port + 1000, Some(Outcome::Held))).collect();
         let view = MatrixView::of(&Matrix { cells });
         assert_eq!(view.data.matches("denied (row)").count(), 1);
     }
 
     #[test]
-    fn ports_that_differ_alike_are_told_together() {
+    fn ports_with_the_same_difference_are_merged() {
         let mut cells: Vec<Cell> = (1..=3).map(|port| cell("api", "db", port, Some(Outcome::Broken))).collect();
         cells[1].policies = vec![PolicyEffect::not_selected(ConnectionEnd::Source)];
         let listed: Vec<Vec<String>> = differences(&Matrix { cells }).into_iter().map(|one| one.ports).collect();
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_of_differences_ends_somewhere() {
+    fn the_list_of_differences_is_truncated() {
         let cells = (0..250).map(|n| cell("api", &format!("db-{n}"), 5432, Some(Outcome::Broken))).collect();
         let view = MatrixView::of(&Matrix { cells });
         assert_eq!((view.differing.len(), view.unfolded.len(), view.unlisted), (12, 200, 38));

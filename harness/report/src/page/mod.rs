@@ -1,9 +1,9 @@
-//! The page of a run: one file that opens from disk, made from its events alone.
+//! The HTML report: a self-contained file, built from the run's events alone.
 //!
-//! - [`timeline`]: what the charts draw, as data
-//! - [`matrix`]: who may reach whom and who did, as a grid
-//! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: what the template shows, in words
-//! - [`assets`]: styles and scripts that the file brings along
+//! - [`timeline`]: chart data
+//! - [`matrix`]: the network matrix as a grid
+//! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: view models for the templates
+//! - [`assets`]: embedded styles and scripts
 
 mod assets;
 mod document;
@@ -38,15 +38,15 @@ impl Reporter for Writer {
     }
 }
 
-/// The file's text.
+/// Renders the HTML.
 ///
 /// # Errors
-/// The template could not be filled.
+/// The template failed to render.
 pub fn render(run: &RunModel) -> Result<String, String> {
     view::Page::of(run).render().map_err(|error| format!("cannot write the page: {error}"))
 }
 
-/// As JSON that can stand in a script element: nothing in it can end the element.
+/// Serializes `data` as JSON that is safe inside a `<script>` element.
 fn embedded(data: &impl serde::Serialize) -> String {
     let json = serde_json::to_string(data).unwrap_or_else(|_| "null".to_owned());
     json.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")

@@ -1,4 +1,4 @@
-//! Every promise with what became of it and why, and where it was looked at.
+//! The page's table of promises: each result, its reason, and the scenarios that checked it.
 
 use super::document::Citation;
 use super::view::anchor;
@@ -20,7 +20,8 @@ pub struct PromiseRow {
     pub scenarios: Vec<Link>,
 }
 
-/// All repetitions of a scenario that looked at a promise, by the first of them, or by the first in which it did not hold.
+/// A link for all repetitions of a scenario that checked a promise. It points to the first in which the promise did not
+/// hold, or else to the first.
 pub struct Link {
     name: String,
     pub anchor: String,
@@ -35,7 +36,7 @@ impl Link {
         Self { name, anchor: anchor(scenario), repetitions: vec![scenario.to_owned()], held }
     }
 
-    /// The same with one more check.
+    /// Merges the link of another check into this one.
     fn add(&mut self, other: Self) {
         if self.held && !other.held {
             self.anchor = other.anchor;
@@ -59,7 +60,7 @@ pub struct Section {
     pub promises: Vec<PromiseRow>,
 }
 
-/// Every promise of the contract by the sections of its document, then the expectations that were looked at.
+/// The contract's promises by document section, followed by the expectations that were checked.
 pub fn sections(run: &RunModel) -> Vec<Section> {
     let promises = run.judged_promises();
     let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {
@@ -105,14 +106,14 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
         cited: Citation::of(run, id),
         word,
         mark: text::promise::word(result),
-        // Where it was broken, the links tell.
+        // For a broken promise, the links already name the scenarios.
         why: text::promise::why(result).filter(|_| word == "unknown"),
         count: count(&checks),
         scenarios,
     }
 }
 
-/// How many checks of a promise held; nothing where there was none.
+/// How many of a promise's checks held; `None` without checks.
 fn count(checks: &[&CheckResult]) -> Option<String> {
     let of = |wanted: Outcome| checks.iter().filter(|result| result.outcome == wanted).count();
     let counted = checks.len() - of(Outcome::Unconfirmed);

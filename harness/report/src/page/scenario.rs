@@ -1,4 +1,4 @@
-//! What the template shows of one scenario.
+//! The view model of one scenario.
 
 use super::document::Citation;
 use super::matrix::MatrixView;
@@ -25,7 +25,7 @@ pub struct Scenario {
     pub took: String,
     pub seed: String,
     pub rerun: String,
-    /// Why it has no clear verdict.
+    /// Why the scenario was inconclusive or skipped.
     pub reasons: Vec<String>,
     pub metrics: Vec<MetricView>,
     pub checks: Vec<CheckView>,
@@ -55,7 +55,7 @@ pub struct CheckView {
     pub word: &'static str,
     pub mark: &'static str,
     pub name: String,
-    /// What is broken in plain words, where there are some.
+    /// A one-sentence summary of the failure, if there is one.
     pub summary: Option<String>,
     pub detail: String,
     pub promise: String,
@@ -64,7 +64,7 @@ pub struct CheckView {
 
 pub struct FaultView {
     pub fault: String,
-    /// What is claimed, whether it was shown, and what was seen.
+    /// Each claim, whether it was proven, and the observation.
     pub pieces: Vec<(&'static str, bool, String)>,
 }
 
@@ -74,7 +74,7 @@ pub struct MomentView {
     pub at: String,
     pub clock: String,
     pub what: String,
-    /// Empty where no client had a part in it.
+    /// Empty if no client was involved.
     pub client: String,
     pub group: String,
     pub rows: Vec<OperationRow>,
@@ -86,7 +86,7 @@ pub struct OperationRow {
     pub took: String,
     pub what: String,
     pub word: &'static str,
-    pub said: String,
+    pub reply: String,
     /// The moment lies between the row before and this one.
     pub after: bool,
 }
@@ -101,15 +101,15 @@ pub struct FileView {
     pub cut: bool,
 }
 
-/// How much of the files of diagnostics are on the page, and so can be searched there.
+/// How much of the diagnostics files is embedded in the page and therefore searchable.
 pub struct Searched {
     /// `1.2 MiB of 5.6 MiB`.
     pub share: String,
-    /// Those that are there in part: how much of each, its name, and its link.
+    /// Truncated files: the embedded share, name and link of each.
     pub parts: Vec<(String, String, String)>,
 }
 
-/// Those that ran, in the order of their verdicts, and last those that have none.
+/// The scenarios that ran, in order of completion, followed by those without a verdict.
 pub fn all(run: &RunModel) -> Vec<Scenario> {
     let ran = run.outcomes.iter().filter(|outcome| has_section(outcome));
     let judged = ran.map(|outcome| scenario(run, &outcome.scenario, Some(outcome)));
@@ -185,14 +185,15 @@ fn metric(metric: &Metric) -> MetricView {
     }
 }
 
-/// The bar is as long as the larger of both with some room; a limit of nothing leaves its mark at the left end.
+/// Percentages for a metric's bar, scaled to the larger of value and limit plus a margin. A limit of 0 is at the left
+/// end.
 fn bar(value: f64, limit: f64) -> (String, String) {
     let whole = value.max(limit) * 1.05;
     let share = |part: f64| if whole > 0.0 { (part / whole * 100.0).clamp(0.0, 100.0) } else { 0.0 };
     (format!("{:.1}", share(value)), format!("{:.1}", share(limit)))
 }
 
-/// Broken ones first: they are what somebody is looking for.
+/// The views of the checks, broken ones first.
 fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
     let mut sorted: Vec<&CheckResult> = results.iter().collect();
     sorted.sort_by_key(|result| match result.outcome {
@@ -256,7 +257,7 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
                 gauntlet_core::history::Outcome::Failed => "failed",
                 gauntlet_core::history::Outcome::Unknown => "unknown",
             },
-            said: operation.said.clone().unwrap_or_default(),
+            reply: operation.reply.clone().unwrap_or_default(),
             after,
         }
     });
@@ -306,7 +307,7 @@ impl Searched {
     }
 }
 
-/// One amount of another, without saying its unit twice.
+/// Formats `part of whole`, without repeating an identical unit.
 fn share(part: u64, whole: u64) -> String {
     let (part, whole) = (size(part), size(whole));
     let same = part.rsplit_once(' ').zip(whole.rsplit_once(' ')).filter(|(part, whole)| part.1 == whole.1);

@@ -1,4 +1,4 @@
-//! Scenarios that were skipped: one table for all of them, by their reasons.
+//! The table of skipped scenarios, grouped by reason.
 
 use super::view::anchor;
 use crate::model::{RunModel, ScenarioOutcome};
@@ -14,17 +14,17 @@ pub struct SkippedGroup {
 pub struct SkippedScenario {
     pub name: String,
     pub anchor: String,
-    /// The anchor is that of its section, and otherwise that of its name in the table.
+    /// Whether `anchor` belongs to the scenario's section, rather than to its name in the table.
     pub has_section: bool,
 }
 
-/// Whether there is more to show of a scenario than why it was skipped.
+/// Whether the scenario gets its own section: it was not skipped, or it recorded checks or faults.
 pub fn has_section(outcome: &ScenarioOutcome) -> bool {
     let seen = &outcome.observations;
     !is_skipped(outcome) || !seen.checks.is_empty() || !seen.faults.is_empty()
 }
 
-/// How many were skipped, in words, and which ones for which reason. `None` where there is none.
+/// The heading with the number of skipped scenarios, and their groups. `None` if none was skipped.
 pub fn skipped(run: &RunModel) -> Option<(String, Vec<SkippedGroup>)> {
     let mut groups: Vec<SkippedGroup> = Vec::new();
     for outcome in run.outcomes.iter().filter(|outcome| is_skipped(outcome)) {

@@ -1,4 +1,4 @@
-//! The page as text: what stands where, and that nothing slips through unescaped.
+//! Tests of the page's HTML: content, order and escaping.
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
@@ -38,7 +38,7 @@ fn headline(page: &str) -> &str {
 }
 
 #[test]
-fn the_headline_says_what_the_run_came_to() {
+fn the_headline_states_the_runs_result() {
     let (held, broken) = (observations(Outcome::Held), observations(Outcome::Broken));
     for (events, expected) in [
         (vec![header(&["a"]), finished("a", broken.judge(), broken)], "1 promise was broken, in 1 of 1 scenario."),
@@ -61,7 +61,7 @@ fn the_headline_says_what_the_run_came_to() {
     }
 }
 
-/// How many promises are only configured is told below.
+/// The number of promises that are only configured appears below the headline.
 #[test]
 fn the_headline_says_that_promises_held_unless_all_are_only_configured() {
     for (others, expected) in [
@@ -102,7 +102,7 @@ fn skipped_scenarios_share_a_table_behind_those_that_ran() {
     let (table, _) = rest.split_once("</details>").unwrap();
     for row in [
         "<span id=\"scenario-a\">a</span>, <span id=\"scenario-d\">d</span></th><td>nothing to test</td>",
-        "<span id=\"scenario-c\">c</span></th><td>a scenario before this one did not pass",
+        "<span id=\"scenario-c\">c</span></th><td>the run stopped because an earlier scenario did not pass",
     ] {
         assert!(table.contains(row), "{row} is not in {table}");
     }
@@ -121,7 +121,7 @@ fn a_skipped_scenario_that_checked_something_keeps_its_section() {
 }
 
 #[test]
-fn where_nothing_ran_the_reasons_are_open() {
+fn skip_reasons_are_expanded_if_nothing_ran() {
     let page = page(vec![header(&["a"]), finished("a", skipped(), Observations::default())]);
     assert!(page.contains("<details class=\"quiet skips\" open><summary>1 scenario was skipped</summary>"));
 }
@@ -129,7 +129,7 @@ fn where_nothing_ran_the_reasons_are_open() {
 #[test]
 fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
-    assert_eq!(headline(&page), "No person has confirmed any promise of the contract, so no verdict counts.");
+    assert_eq!(headline(&page), "No promise of the contract is confirmed, so no verdict counts.");
     for expected in
         ["unconfirmed, looks broken", "0 of 1 check would have held, and none counts", "the real program was not run"]
     {
@@ -197,14 +197,14 @@ fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_co
 }
 
 #[test]
-fn metrics_stand_on_the_page_as_they_were_measured() {
+fn metrics_are_shown_as_measured() {
     let held = observations(Outcome::Held);
     let page = page(vec![header(&["a"]), finished("a", held.judge(), held)]);
     assert!(page.contains("<data value=\"9.1\">9.1</data> s") && page.contains("of 12 s"));
 }
 
 #[test]
-fn what_differs_in_a_matrix_stands_before_what_does_not() {
+fn matrix_differences_precede_the_grid() {
     let cell = |from: &str, outcome| Cell {
         from: from.into(),
         to: "db".into(),
@@ -238,7 +238,7 @@ fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
     let phase = Event::PhaseStarted { scenario: "a".into(), phase: Phase::Inject };
     let later = Event::Checked { scenario: "a".into(), result: broken.checks[1].clone() };
     let page = page(vec![header(&["a"]), started("a"), fault, phase, later, finished("a", broken.judge(), broken)]);
-    let what = "the time was over in which a replica takes over from the lost primary";
+    let what = "timed out waiting until a replica takes over from the lost primary";
     assert!(page.contains(&format!("<h3>+1.2 s: {what}</h3>")), "the fault was at 2 s");
     assert!(!page.contains("Client ;") && !page.contains("Operations around the moment"));
     let moments = format!(
@@ -247,9 +247,9 @@ fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
     assert!(page.contains(&moments), "{}", &page[page.find("\"moments\"").unwrap()..][..400]);
 }
 
-/// What systems under test say must not become a part of the page.
+/// Output of the system under test must be escaped.
 #[test]
-fn nothing_that_was_said_becomes_markup() {
+fn system_output_is_escaped() {
     let mut broken = observations(Outcome::Broken);
     let recorded = Finding::Recorded {
         title: HOSTILE.into(),
@@ -266,7 +266,7 @@ fn nothing_that_was_said_becomes_markup() {
         state: PodState::Ready,
         detail: Some(HOSTILE.into()),
     };
-    let told = KubernetesEvent {
+    let kubernetes_event = KubernetesEvent {
         namespace: "n".into(),
         about: HOSTILE.into(),
         reason: HOSTILE.into(),
@@ -283,7 +283,7 @@ fn nothing_that_was_said_becomes_markup() {
         Event::PhaseStarted { scenario: a(), phase: Phase::Inject },
         Event::FaultInjecting { scenario: a(), fault: FaultId::new(HOSTILE, 1), description: HOSTILE.into() },
         Event::PodChanged { scenario: Some(a()), seen },
-        Event::KubernetesEvent { scenario: Some(a()), seen: told },
+        Event::KubernetesEvent { scenario: Some(a()), seen: kubernetes_event },
         Event::Note { scenario: Some(a()), text: HOSTILE.into() },
         Event::DiagnosticsCollected { scenario: Some(a()), file },
         finished("a", broken.judge(), broken),
@@ -293,7 +293,7 @@ fn nothing_that_was_said_becomes_markup() {
 }
 
 #[test]
-fn the_page_needs_nothing_from_elsewhere() {
+fn the_page_is_self_contained() {
     let page = page(vec![header(&["a"]), error(), Event::RunFinished { exit: ExitCode::Inconclusive, took_ms: 5 }]);
     let attributes = ["src=", "href=\"http", "href=\"//", "@import", "url(http"];
     // The chart library names its home in its first comment only.

@@ -1,4 +1,4 @@
-//! What the charts of one scenario draw: times in milliseconds from its zero, lists of one value per second.
+//! Chart data of one scenario: times in milliseconds from its zero point, and series with one value per second.
 
 use crate::text::check::title;
 use crate::text::{self, words};
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 #[derive(Serialize)]
 pub struct Timeline {
-    /// Milliseconds since 1970 of the moment that all times are told from.
+    /// The zero point of all other times, in Unix milliseconds.
     zero_ms: u64,
     from: i64,
     to: i64,
@@ -21,7 +21,7 @@ pub struct Timeline {
     events: Vec<Tick>,
     actions: Vec<Tick>,
     moments: Vec<Moment>,
-    /// The seconds that the lists of all clients are about.
+    /// The x-axis of all clients' series, in seconds.
     seconds: Vec<f64>,
     clients: Vec<Client>,
 }
@@ -37,7 +37,7 @@ struct Span {
 struct Pod {
     name: String,
     namespace: String,
-    /// Whether it ever was anything but what it was at the start.
+    /// Whether the pod's state ever changed.
     changed: bool,
     spans: Vec<PodSpan>,
 }
@@ -63,7 +63,7 @@ struct Tick {
 struct Moment {
     at: i64,
     text: String,
-    /// Whether this is when the promise was broken; otherwise only when that was found.
+    /// Whether `at` is when the promise was broken, rather than when that was detected.
     exact: bool,
 }
 
@@ -73,7 +73,7 @@ pub struct Client {
     groups: Vec<Group>,
 }
 
-/// One client, or one group of its operations. Without a value: nobody worked in that second.
+/// The series of one client or operation group. `None` means that no client ran in that second.
 #[derive(Serialize)]
 struct Group {
     name: Option<String>,
@@ -179,7 +179,7 @@ impl Axis {
         timeline.events.iter().map(tick).collect()
     }
 
-    /// Every moment that is known, and of the other broken checks when that was found.
+    /// The moments of broken checks, falling back to the time of detection.
     fn moments(&self, timeline: &ScenarioTimeline, results: &[CheckResult]) -> Vec<Moment> {
         let exact = moments(results).map(|(result, moment)| Moment {
             at: self.at(moment.at_ms),
@@ -235,8 +235,8 @@ impl Group {
         }
     }
 
-    /// Puts one part of the scenario where it belongs. Parts that overlap in a second add up; the latency is that of the
-    /// later part.
+    /// Merges the series of one part of the scenario. Counts in an overlapping second add up; the later part's latency
+    /// wins.
     fn lay(&mut self, series: &Series, first_ms: u64) {
         for n in 0..series.ok.len() {
             let ms = series.from_ms + n as u64 * series.step_ms;

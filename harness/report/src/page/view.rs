@@ -1,4 +1,4 @@
-//! What the template shows of a run as a whole: verdicts first, by promise.
+//! The view model of a whole run: verdicts first, by promise.
 
 use super::assets;
 use super::document::{Citation, Passage, contract, passages};
@@ -25,20 +25,20 @@ use std::time::Duration;
 pub struct Page {
     title: String,
     run: String,
-    /// Word of the whole, which decides its colour.
+    /// The overall verdict, which determines the colour.
     word: &'static str,
     headline: String,
     /// How many promises were judged.
     judged: Option<String>,
-    /// What must be known with every verdict: that something else was deployed, is unconfirmed, or was a stand-in.
+    /// Caveats for all verdicts: an unexpected deployment, unconfirmed promises, stand-ins.
     caveats: Vec<String>,
     failures: Vec<Failure>,
-    /// The metrics against those of earlier runs: all together, and each.
+    /// The baseline comparison: a headline and one row per metric.
     compared: Option<(String, Vec<ComparedRow>)>,
-    /// What became of each promise, by the sections of the document.
+    /// The result of each promise, by document section.
     sections: Vec<Section>,
     not_looked_at: Vec<(String, String, Citation)>,
-    /// What the document says, promise by promise.
+    /// The document's passage for each promise.
     passages: Vec<Passage>,
     /// The contract in the run's folder.
     contract: Option<&'static str>,
@@ -68,9 +68,9 @@ struct RepeatView {
     repetitions: Vec<(String, Repetition)>,
 }
 
-/// A metric against those of earlier runs.
+/// One metric compared with the baseline.
 struct ComparedRow {
-    /// As marks are called.
+    /// The CSS class of the mark.
     word: &'static str,
     mark: &'static str,
     anchor: String,
@@ -81,7 +81,7 @@ struct ComparedRow {
     change: String,
 }
 
-/// What a scenario spent in each phase, and on the whole.
+/// A scenario's duration per phase and in total.
 struct TimesRow {
     name: String,
     anchor: String,
@@ -186,17 +186,17 @@ fn caveats(run: &RunModel) -> Vec<String> {
     run.unexpected().chain(known.iter().map(String::as_str)).map(sentence).collect()
 }
 
-/// The element of a scenario on the page.
+/// The HTML id of a scenario.
 pub fn anchor(scenario: &str) -> String {
     format!("scenario-{}", id(scenario))
 }
 
-/// A name as a part of an element's.
+/// Sanitizes a name for use in an HTML id.
 pub fn id(name: &str) -> String {
     name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-', "-")
 }
 
-/// What a run came to in which every scenario was skipped.
+/// The headline of a run in which every scenario was skipped.
 pub const NOTHING_JUDGED: &str = "Nothing was judged: every scenario was skipped.";
 
 fn headline(run: &RunModel) -> (&'static str, String) {
@@ -222,10 +222,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         return ("inconclusive", "The run was interrupted before everything was judged.".to_owned());
     }
     if run.errors.is_empty() && is_unconfirmed(run) {
-        return (
-            "inconclusive",
-            "No person has confirmed any promise of the contract, so no verdict counts.".to_owned(),
-        );
+        return ("inconclusive", "No promise of the contract is confirmed, so no verdict counts.".to_owned());
     }
     let open = count("inconclusive") + run.unjudged().len();
     if judged == 0 || open > 0 || !run.errors.is_empty() {
@@ -244,20 +241,21 @@ fn headline(run: &RunModel) -> (&'static str, String) {
     };
     let passed = plural(count("passed"), "scenario");
     let accepted: usize = run.outcomes.iter().map(|outcome| checks(outcome, Outcome::Accepted).count()).sum();
-    let but = if accepted == 0 { String::new() } else { format!(" but for {}", plural(accepted, "accepted failure")) };
+    let but =
+        if accepted == 0 { String::new() } else { format!(" except for {}", plural(accepted, "accepted failure")) };
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
     let (checks, manifests) = (plural(held.len(), "check"), run.passed_what());
     ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}.{skipped}"))
 }
 
-/// Whether no program ran that has to keep what held. Where that is so of some promises alone, the line below the headline
-/// counts them.
+/// Whether the responsible program was absent for every check that held. If that applies only to some promises, the
+/// line below the headline counts them.
 fn is_only_configured(run: &RunModel, held: &[&CheckResult]) -> bool {
     let Some(header) = &run.header else { return false };
     !held.is_empty() && held.iter().all(|result| header.absent_program(result).is_some())
 }
 
-/// Whether nothing was judged, since no person has confirmed what was checked.
+/// Whether nothing was judged because all checked promises are unconfirmed.
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();
@@ -289,7 +287,7 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
         if !header.unconfirmed().is_empty() {
-            fact("unconfirmed", format!("{}: these decide no verdict", header.unconfirmed().join(", ")));
+            fact("unconfirmed", format!("{}: these affect no verdict", header.unconfirmed().join(", ")));
         }
         for (name, version) in &header.versions {
             fact(name, version.clone());

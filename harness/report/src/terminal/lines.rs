@@ -1,4 +1,4 @@
-//! Which line of output an event is worth. Pure.
+//! Pure functions that map events to output lines.
 
 use crate::matrix;
 use crate::text::check::{detail, title, word};
@@ -12,8 +12,7 @@ use gauntlet_core::verdict::Reason;
 use gauntlet_core::{Outcome, Proof, Verdict};
 use std::time::Duration;
 
-/// What every run says, in CI and on a terminal: verdicts as they come, and everything that stands between a scenario and
-/// a pass.
+/// Lines that are always printed, in CI and on a terminal: verdicts, and everything that keeps a scenario from passing.
 pub fn essential(event: &Event) -> Option<String> {
     match event {
         Event::DeploymentDigest { differs, .. } if !differs.is_empty() => {
@@ -45,7 +44,7 @@ pub fn essential(event: &Event) -> Option<String> {
     }
 }
 
-/// What kept a scenario from being judged: it may concern all that follow.
+/// The error that made a scenario inconclusive. It may affect all later scenarios.
 fn error(verdict: &Verdict) -> Option<&str> {
     let Verdict::Inconclusive { reasons } = verdict else { return None };
     reasons.iter().find_map(|reason| match reason {
@@ -54,7 +53,8 @@ fn error(verdict: &Verdict) -> Option<&str> {
     })
 }
 
-/// What a log adds where no live line shows it. A run of all scenarios has some 50 faults, which are left to `--verbose` and the page.
+/// Progress lines for logs without a live display. A full run has about 50 faults, so only `--verbose` and the page
+/// list them.
 pub fn progress(event: &Event) -> Option<String> {
     match event {
         Event::RunStarted(header) => {
@@ -67,7 +67,7 @@ pub fn progress(event: &Event) -> Option<String> {
             ))
         }
         Event::StageFinished { stage: Stage::SteadyState, took_ms } => {
-            Some(format!("the start of the system took {}", span(*took_ms)))
+            Some(format!("system startup took {}", span(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
         Event::RunFinished { took_ms, .. } => Some(format!("run finished after {}", span(*took_ms))),
@@ -75,7 +75,7 @@ pub fn progress(event: &Event) -> Option<String> {
     }
 }
 
-/// Everything else, for `--verbose`, of a run with this header.
+/// Additional lines for `--verbose`.
 pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
     match event {
         Event::StageStarted { stage, detail } => Some(format!("{}: {detail}", stage.title())),
@@ -101,19 +101,19 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
             Some(format!("[{scenario}] {}: {}: {}", word_of_check(header, result), title(result), detail(result)))
         }
         Event::NetworkMatrix { scenario, matrix } => Some(format!("[{scenario}] {}", matrix::render(matrix))),
-        // The final table has it, or the page.
+        // Shown in the final table or on the page.
         _ => None,
     }
 }
 
-/// What is awaited, for how long already, and what was last seen of it.
+/// The line for a waiting event: the condition, the elapsed time and the last observation.
 pub fn waiting(event: &Event) -> Option<String> {
     let Event::Waiting { scenario, what, last_seen, waited_ms, deadline_ms } = event else { return None };
     let (waited, limit) = (span(*waited_ms), span(*deadline_ms));
     Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
-/// The scenario whose live line changes, none for that of the run, and what the line says from now on.
+/// The scenario whose live line changes (`None` for the run's line), and its new text.
 pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),

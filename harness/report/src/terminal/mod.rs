@@ -1,5 +1,5 @@
-//! Progress while a run is under way: a live line for each running scenario where a person watches, short plain lines in
-//! a log, and the final table. Everything that happens is in the events; `--verbose` shows it as it comes.
+//! Progress output: a live line per running scenario on a terminal, short plain lines in a log, and the final table.
+//! `--verbose` prints events as they happen.
 
 mod lines;
 
@@ -17,15 +17,15 @@ use std::time::Duration;
 /// How progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Style {
-    /// Live lines at the bottom say what runs and what is awaited.
+    /// Show live status lines at the bottom of the terminal.
     pub live: bool,
     pub colour: bool,
-    /// Every event is a line, whole.
+    /// Print every event, without truncation.
     pub verbose: bool,
 }
 
-/// A log in which nothing was said for so long says what is awaited, in milliseconds. Each time it takes twice as long as before, so that
-/// the lines of the longest run are few.
+/// Milliseconds without output after which a log prints what the run is waiting for. The interval doubles each time, to
+/// keep long runs' logs short.
 const FIRST_SILENCE_MS: u64 = 60_000;
 /// Some CI systems end a job that has printed nothing for ten minutes.
 const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
@@ -34,16 +34,16 @@ const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
 pub struct Terminal {
     style: Style,
     folder: PathBuf,
-    /// Standard output belongs to somebody else.
+    /// Print the table to stderr, because stdout is used for other output.
     table_on_error: bool,
     live: Live,
     /// When the last line was printed, in milliseconds since 1970.
     last_line_ms: u64,
-    /// After how many milliseconds without a line the next one says what is awaited.
+    /// Milliseconds without output before the next waiting line.
     silence_ms: u64,
     /// Remarks that were printed: several scenarios may have the same.
     remarks: BTreeSet<String>,
-    /// What was said of the run first.
+    /// The run's header, once received.
     header: Option<RunHeader>,
 }
 
@@ -62,7 +62,7 @@ impl Terminal {
         }
     }
 
-    /// The line that an event is worth, if any; shortened unless everything is asked for.
+    /// The output line for an event, if any. Truncated unless verbose.
     fn line(&self, record: &Record) -> Option<String> {
         let event = &record.event;
         if self.style.verbose {
@@ -75,12 +75,12 @@ impl Terminal {
             Event::Waiting { .. } => lines::waiting(event),
             event => lines::progress(event),
         })?;
-        // An ellipsis takes the place of one letter.
+        // The ellipsis takes one character.
         Some(line.lines().map(|line| shortened(line, table::WIDTH - 1)).collect::<Vec<String>>().join("\n"))
     }
 
-    /// What is printed of the next event of a run, over one or several lines. A remark is told once, and what is awaited only after a
-    /// silence.
+    /// The text to print for the next event. Each remark is printed once, and waiting lines only after a period without
+    /// output.
     pub fn output(&mut self, record: &Record) -> Option<String> {
         if matches!(&record.event, Event::Remark { text } if !self.remarks.insert(text.clone())) {
             return None;
@@ -173,7 +173,7 @@ impl Live {
         }
     }
 
-    /// Prints a line that stays, above the live ones.
+    /// Prints a permanent line above the live lines.
     fn print(&self, line: &str) {
         if !self.is_shown || self.lines.println(line).is_err() {
             eprintln!("{line}");
@@ -203,20 +203,20 @@ mod tests {
         }
     }
 
-    /// What a log says of events that come `every_ms`.
+    /// The log lines for events that arrive `every_ms` apart.
     fn log(style: Style, every_ms: u64, events: &[Event]) -> Vec<String> {
         let mut terminal = Terminal::new(style, PathBuf::new(), false);
-        let mut said = Vec::new();
+        let mut printed = Vec::new();
         for (number, event) in events.iter().enumerate() {
             let record = Record::new(1_000_000 + number as u64 * every_ms, event.clone());
-            said.extend(terminal.line(&record));
+            printed.extend(terminal.line(&record));
             terminal.event(&record, &RunModel::default());
         }
-        said
+        printed
     }
 
     #[test]
-    fn log_tells_what_is_awaited_at_growing_intervals() {
+    fn waiting_lines_are_logged_at_growing_intervals() {
         let waits: Vec<Event> = (0..=60).map(|minute| waiting(minute * 60_000)).collect();
         let lines = log(LOG, 60_000, &waits);
         let expected = ["0ms", "2m", "6m", "14m", "22m", "30m", "38m", "46m", "54m"];

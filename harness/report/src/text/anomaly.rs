@@ -1,35 +1,35 @@
-//! What client histories hold that must not be, and what they lack.
+//! Text for anomalies in client histories, and for histories with insufficient data.
 
 use super::words::{count, group};
 use gauntlet_core::checkers::{Anomalies, Anomaly, AnomalyKind, Counted, Shortfall};
 
-/// One anomaly.
+/// Describes one anomaly.
 pub fn anomaly(anomaly: &Anomaly) -> String {
     match anomaly {
-        Anomaly::Lost { what, found: None, .. } => format!("{what} was acknowledged and is gone"),
+        Anomaly::Lost { what, found: None, .. } => format!("{what} was acknowledged but is missing"),
         Anomaly::Lost { what, found: Some(found), .. } => {
-            format!("{what} was acknowledged, but {found} is there instead")
+            format!("{what} was acknowledged, but {found} was found instead")
         }
         Anomaly::Phantom { what, found, refused: true } => format!("{what} holds {found}, which had been refused"),
         Anomaly::Phantom { what, found, refused: false } => format!("{what} holds {found}, which no client wrote"),
-        Anomaly::Duplicate { what, times } => format!("{what} is there {times} times"),
+        Anomaly::Duplicate { what, times } => format!("{what} appears {times} times"),
         Anomaly::Reordered { earlier, later } => {
-            format!("{earlier} was acknowledged before {later} was sent, but stands after it")
+            format!("{earlier} was acknowledged before {later} was sent, but is ordered after it")
         }
         Anomaly::AckedWithoutQuorum { what, .. } => format!("{what} was acknowledged while there was no quorum"),
         Anomaly::StaleRead { what, confirmed, found: Some(found), .. } => {
             format!("{what} was read in version {found} after version {confirmed} was acknowledged")
         }
         Anomaly::StaleRead { what, confirmed, found: None, .. } => {
-            format!("{what} was not there after version {confirmed} was acknowledged")
+            format!("{what} was missing after version {confirmed} was acknowledged")
         }
         Anomaly::WrongTotal { expected, total, .. } => {
-            format!("all accounts together had {total}, though transfers between them leave {expected}")
+            format!("the account balances sum to {total}, expected {expected}")
         }
         Anomaly::Undelivered { what } => format!("{what} was never delivered to the consumer"),
         Anomaly::Redelivered { what, .. } => format!("{what} was delivered again after it was acknowledged"),
         Anomaly::FloorWentBack { before, now, .. } => {
-            format!("the consumer stood at {now} after everything up to {before} was acknowledged")
+            format!("the consumer's ack floor went back to {now} after everything up to {before} was acknowledged")
         }
         Anomaly::NotEnded { what, state } => format!("{what} was accepted and never ended; its state is {state}"),
         Anomaly::RepeatedRun { what, after_end: true, .. } => {
@@ -39,7 +39,7 @@ pub fn anomaly(anomaly: &Anomaly) -> String {
     }
 }
 
-/// The first of them, and how many more there are.
+/// Describes the example anomalies and counts the rest.
 pub fn examples(anomalies: &Anomalies) -> String {
     let shown: Vec<String> = anomalies.examples.iter().map(anomaly).collect();
     let more = anomalies.total().saturating_sub(shown.len() as u64);
@@ -50,7 +50,7 @@ pub fn examples(anomalies: &Anomalies) -> String {
 /// `1 of 2,310 accepted jobs never ended`
 pub fn of_all(all: u64, things: &str, anomalies: &Anomalies) -> String {
     let all = count(all);
-    // What comes on top of all the others, or is none of them, is no share of them.
+    // These kinds are not a subset of the counted operations, so they are not phrased as a share.
     let is_share = |kind: AnomalyKind| !matches!(kind, AnomalyKind::Phantom | AnomalyKind::FloorWentBack);
     let counts: Vec<(AnomalyKind, u64)> = anomalies.counts.iter().map(|(kind, found)| (*kind, *found)).collect();
     match counts.as_slice() {
@@ -67,7 +67,7 @@ fn verb(kind: AnomalyKind, found: u64) -> &'static str {
         (AnomalyKind::Lost, 1) => "was lost",
         (AnomalyKind::Lost, _) => "were lost",
         (AnomalyKind::NotEnded, _) => "never ended",
-        (AnomalyKind::Duplicate, _) => "came more than once",
+        (AnomalyKind::Duplicate, _) => "appeared more than once",
         (AnomalyKind::RepeatedRun, 1) => "was run more than once",
         (AnomalyKind::RepeatedRun, _) => "were run more than once",
         (AnomalyKind::Reordered, 1) => "is out of order",
@@ -78,32 +78,32 @@ fn verb(kind: AnomalyKind, found: u64) -> &'static str {
         (AnomalyKind::Undelivered, _) => "were never delivered",
         (AnomalyKind::Redelivered, 1) => "was delivered again after it was acknowledged",
         (AnomalyKind::Redelivered, _) => "were delivered again after they were acknowledged",
-        (AnomalyKind::FloorWentBack, 1) => "time the consumer went back behind what was acknowledged",
-        (AnomalyKind::FloorWentBack, _) => "times the consumer went back behind what was acknowledged",
-        (AnomalyKind::StaleRead, 1) => "was older than a write acknowledged before",
-        (AnomalyKind::StaleRead, _) => "were older than a write acknowledged before",
+        (AnomalyKind::FloorWentBack, 1) => "time the consumer's ack floor went back",
+        (AnomalyKind::FloorWentBack, _) => "times the consumer's ack floor went back",
+        (AnomalyKind::StaleRead, 1) => "was stale",
+        (AnomalyKind::StaleRead, _) => "were stale",
         (AnomalyKind::WrongTotal, _) => "had a wrong sum",
-        (AnomalyKind::Phantom, 1) => "more is there that no client sent",
-        (AnomalyKind::Phantom, _) => "more are there that no client sent",
+        (AnomalyKind::Phantom, 1) => "more was found that no client sent",
+        (AnomalyKind::Phantom, _) => "more were found that no client sent",
     }
 }
 
-/// What happened at the moment of the first of them.
+/// A label for the earliest anomaly with a timestamp.
 pub fn moment(anomalies: &Anomalies) -> Option<&'static str> {
     let first = anomalies.examples.iter().filter(|one| one.at_us().is_some()).min_by_key(|one| one.at_us())?;
     match first.kind() {
         AnomalyKind::Lost => Some("acknowledged, and lost later"),
         AnomalyKind::AckedWithoutQuorum => Some("acknowledged without a quorum"),
         AnomalyKind::Redelivered => Some("delivered again after it was acknowledged"),
-        AnomalyKind::FloorWentBack => Some("the consumer went back"),
+        AnomalyKind::FloorWentBack => Some("the consumer's ack floor went back"),
         AnomalyKind::RepeatedRun => Some("run again"),
-        AnomalyKind::StaleRead => Some("read older than what was acknowledged"),
-        AnomalyKind::WrongTotal => Some("a transfer was there in part"),
+        AnomalyKind::StaleRead => Some("stale read"),
+        AnomalyKind::WrongTotal => Some("a transfer was partially applied"),
         _ => None,
     }
 }
 
-/// Why a history shows too little.
+/// Describes why a history is insufficient for a verdict.
 pub fn shortfalls(reasons: &[Shortfall]) -> String {
     reasons.iter().map(shortfall).collect::<Vec<String>>().join("; ")
 }
@@ -114,16 +114,18 @@ fn shortfall(shortfall: &Shortfall) -> String {
         Shortfall::TooFew { operations, seen, needed } => {
             format!("{} {}, {} needed", count(*seen), counted(operations), count(*needed))
         }
-        Shortfall::NotReadToEnd { what } => format!("the final state of {what} was not read to its end"),
+        Shortfall::NotReadToEnd { what } => format!("the final state of {what} was not read completely"),
         Shortfall::NotReadBack { count: n } => format!("{} acknowledged writes were not read back", count(*n)),
-        Shortfall::NotLookedUp { job } => format!("job {job} was accepted and its state not read afterwards"),
+        Shortfall::NotLookedUp { job } => format!("job {job} was accepted but its final state was not read"),
         Shortfall::WithoutId { submission } => format!("submission {submission} was accepted without an id"),
         Shortfall::ConsumerSilent { consumer } => format!("the final state of consumer {consumer} is not known"),
         Shortfall::ConsumerBehind { consumer, undelivered, unacknowledged } => format!(
             "consumer {consumer} did not finish in time: {undelivered} undelivered, {unacknowledged} unacknowledged"
         ),
-        Shortfall::Idle { group: None, ms } => format!("no client tried anything for {ms} ms"),
-        Shortfall::Idle { group: Some(name), ms } => format!("no client tried anything for {ms} ms ({})", group(name)),
+        Shortfall::Idle { group: None, ms } => format!("no client attempted an operation for {ms} ms"),
+        Shortfall::Idle { group: Some(name), ms } => {
+            format!("no client attempted an operation for {ms} ms ({})", group(name))
+        }
     }
 }
 
@@ -131,7 +133,7 @@ fn counted(counted: &Counted) -> String {
     match counted {
         Counted::Successes(None) => "successful operations".to_owned(),
         Counted::Successes(Some(name)) => format!("successful operations ({})", group(name)),
-        Counted::Attempts => "operations were tried".to_owned(),
+        Counted::Attempts => "operations were attempted".to_owned(),
         Counted::Writes => "writes were acknowledged".to_owned(),
         Counted::ReplicatedWrites => "writes were acknowledged by a replica".to_owned(),
         Counted::Transfers => "transfers were committed".to_owned(),
@@ -159,14 +161,14 @@ mod tests {
             (vec![lost(), lost()], "2 of 2,310 accepted jobs were lost"),
             (vec![run_again()], "1 of 2,310 accepted jobs was run more than once"),
             (vec![lost(), not_ended(), not_ended()], "of 2,310 accepted jobs, 1 was lost, 2 never ended"),
-            (vec![stranger()], "of 2,310 accepted jobs, 1 more is there that no client sent"),
+            (vec![stranger()], "of 2,310 accepted jobs, 1 more was found that no client sent"),
         ] {
             assert_eq!(of_all(2_310, "accepted jobs", &Anomalies::of(&anomalies)), text);
         }
     }
 
     #[test]
-    fn the_first_anomalies_stand_for_all() {
+    fn only_the_first_anomalies_are_listed() {
         let lost = |n: u32| Anomaly::Undelivered { what: format!("message {n}") };
         let all: Vec<Anomaly> = (1..=5).map(lost).collect();
         let text = examples(&Anomalies::of(&all));

@@ -1,4 +1,4 @@
-//! Backups and restores: what a job left, what a restore made of a damaged file, and how known data differs after it.
+//! Text for backup and restore findings: backup files, restores of damaged files, and differences in the test dataset.
 
 use super::words::{count, list, seconds, was};
 use gauntlet_core::dataset::damage::Damage;
@@ -9,13 +9,13 @@ pub fn job_end(end: &JobEnd) -> String {
     match end {
         JobEnd::Succeeded => "the job reported success".to_owned(),
         JobEnd::Failed { message } => format!("the job failed ({message})"),
-        JobEnd::Running { after_us } => format!("the job had not ended after {}", seconds(*after_us)),
+        JobEnd::Running { after_us } => format!("the job had not finished after {}", seconds(*after_us)),
     }
 }
 
 pub fn not_saved(cause: &NotSaved) -> String {
     match cause {
-        NotSaved::Failed { exit_code, message } => format!("ended with {exit_code}: {message}"),
+        NotSaved::Failed { exit_code, message } => format!("exited with code {exit_code}: {message}"),
         NotSaved::Empty => "reported success and saved nothing".to_owned(),
         NotSaved::UnknownSize { printed } => format!("left a file of unknown size: {printed}"),
     }
@@ -23,13 +23,13 @@ pub fn not_saved(cause: &NotSaved) -> String {
 
 pub fn left_files(files: &LeftFiles) -> String {
     match files {
-        LeftFiles::Listed { names } if names.is_empty() => " and left nothing under a backup's name".to_owned(),
-        LeftFiles::Listed { names } => format!(" and left {} under names of a backup", list(names)),
+        LeftFiles::Listed { names } if names.is_empty() => " and left no backup files".to_owned(),
+        LeftFiles::Listed { names } => format!(" and left the backup files {}", list(names)),
         LeftFiles::Unknown { message } => format!("; its files could not be listed: {message}"),
     }
 }
 
-/// What a restore did that reported success although that file was damaged.
+/// The clause that describes a damaged file from which a restore reported success.
 pub fn damaged(file: &str, damage: Damage) -> String {
     match damage {
         Damage::Half => format!("with half of {file} missing"),
@@ -38,30 +38,30 @@ pub fn damaged(file: &str, damage: Damage) -> String {
     }
 }
 
-/// How known data differs from what it was, with examples.
+/// Describes how the test dataset differs after a restore, with examples.
 pub fn dataset(comparison: &DatasetComparison) -> String {
     let DatasetComparison { total, missing, changed, added, places, examples, .. } = comparison;
     let all = format!("{} {}", count(*total as u64), items(comparison.items));
     if comparison.is_same() {
         return format!("all of {all}");
     }
-    let added = if *added == 0 { String::new() } else { format!(", {added} were not there before") };
+    let added = if *added == 0 { String::new() } else { format!(", {added} are new") };
     let places: Vec<String> = places.iter().map(|(place, n)| format!("{n} of {place}")).collect();
     let (places, examples) = (places.join(", "), examples.iter().map(difference).collect::<Vec<String>>().join("; "));
     format!("of {all}, {missing} are missing and {changed} differ{added} ({places}): {examples}")
 }
 
-/// The same in one sentence about the store.
+/// Summarizes the dataset's differences in one sentence about the store.
 pub fn not_restored(comparison: &DatasetComparison, store: &str) -> String {
     let DatasetComparison { total, missing, changed, added, .. } = comparison;
     let (number, added) = ((missing + changed) as u64, *added as u64);
     let (items, after) = (items(comparison.items), format!("after the restore of {store}"));
-    let how = if *changed == 0 { "back" } else { "as before" };
-    let wrong = format!("{} of {} {items} {} not {how} {after}", count(number), count(*total as u64), was(number));
+    let how = if *changed == 0 { "missing" } else { "missing or changed" };
+    let wrong = format!("{} of {} {items} {} {how} {after}", count(number), count(*total as u64), was(number));
     match (number, added) {
         (_, 0) => wrong,
-        (0, _) => format!("{} {items} {} there {after} that had not been there before", count(added), was(added)),
-        _ => format!("{wrong}, and {} {} there that had not been there before", count(added), was(added)),
+        (0, _) => format!("{} unexpected {items} {} found {after}", count(added), was(added)),
+        _ => format!("{wrong}, and {} {} unexpected", count(added), was(added)),
     }
 }
 
@@ -76,12 +76,12 @@ fn items(items: DatasetItems) -> &'static str {
 fn difference(difference: &Difference) -> String {
     let what = &difference.what;
     match &difference.change {
-        Change::Gone => format!("{what} is gone"),
-        Change::New => format!("{what} is there and was not before"),
-        Change::Outlived => format!("{what} is there although it had expired"),
+        Change::Gone => format!("{what} is missing"),
+        Change::New => format!("{what} is new"),
+        Change::Outlived => format!("{what} exists although it had expired"),
         Change::Changed { property, before, now } => format!("{what}: {} is {now}, was {before}", name(*property)),
-        Change::Other { property } => format!("{what} has another {}", name(*property)),
-        Change::ExpiryMoved { ms } => format!("{what} expires {ms} ms from when it did"),
+        Change::Other { property } => format!("{what} has a different {}", name(*property)),
+        Change::ExpiryMoved { ms } => format!("the expiry of {what} moved by {ms} ms"),
     }
 }
 
@@ -112,15 +112,15 @@ mod tests {
     use std::collections::BTreeMap;
 
     #[test]
-    fn no_more_is_missing_or_changed_than_there_was_and_what_is_new_is_told_besides() {
+    fn added_items_are_counted_separately_from_missing_and_changed_ones() {
         for ((missing, changed, added), expected) in [
-            ((180, 0, 0), "180 of 180 keys were not back after the restore of etcd"),
-            ((0, 1, 0), "1 of 180 keys was not as before after the restore of etcd"),
+            ((180, 0, 0), "180 of 180 keys were missing after the restore of etcd"),
+            ((0, 1, 0), "1 of 180 keys was missing or changed after the restore of etcd"),
             (
                 (60, 120, 60),
-                "180 of 180 keys were not as before after the restore of etcd, and 60 were there that had not been there before",
+                "180 of 180 keys were missing or changed after the restore of etcd, and 60 were unexpected",
             ),
-            ((0, 0, 2), "2 keys were there after the restore of etcd that had not been there before"),
+            ((0, 0, 2), "2 unexpected keys were found after the restore of etcd"),
         ] {
             let (items, places, examples) = (DatasetItems::Keys, BTreeMap::new(), vec![]);
             let comparison = DatasetComparison { items, total: 180, missing, changed, added, places, examples };
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn an_accepted_file_is_told_with_its_damage() {
+    fn a_damaged_file_is_described_with_its_damage() {
         for (damage, expected) in [
             (Damage::Half, "with half of a.db missing"),
             (Damage::Empty, "although a.db was empty"),

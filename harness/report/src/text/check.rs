@@ -1,4 +1,4 @@
-//! Titles of checks, and what they saw with numbers.
+//! Titles and details of check results.
 
 use super::anomaly::{self, examples, shortfalls};
 use super::ingress::{self, ingress_mistake, ingress_mistakes};
@@ -15,7 +15,7 @@ use gauntlet_core::{Check, CheckResult, Outcome, Situation, Subject, names};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// What a result came to.
+/// The label of a result's outcome.
 pub fn word(result: &CheckResult) -> &'static str {
     match (result.outcome, result.unconfirmed_outcome) {
         (Outcome::Held, _) => "held",
@@ -29,7 +29,7 @@ pub fn word(result: &CheckResult) -> &'static str {
     }
 }
 
-/// What was expected.
+/// The check's title, which states the expected behaviour.
 pub fn title(result: &CheckResult) -> String {
     match &result.finding {
         Finding::Recorded { title, .. } => title.clone(),
@@ -48,8 +48,8 @@ pub(super) fn expected(check: &Check) -> String {
     match check.id.name() {
         names::ACKNOWLEDGED_WRITES => format!("acknowledged writes to {of} are not lost"),
         names::ALERT_FIRES => format!("the alert {of} reaches an Alertmanager when its targets are gone"),
-        names::ALERT_SILENT => format!("the alert {of} is off while nothing is wrong"),
-        names::ALERT_WAITS => format!("the alert {of} fires once its cause has lasted as long as promised"),
+        names::ALERT_SILENT => format!("the alert {of} does not fire while the system is healthy"),
+        names::ALERT_WAITS => format!("the alert {of} fires once its condition has held for the promised duration"),
         names::ALWAYS_A_POD => during(&format!("{of} always has a pod that is ready")),
         names::ANSWERS_IN_TIME => during(&format!("{of} answers in time")),
         names::BACKUP_FAILED_JOBS_KEPT => "as many failed backup jobs are kept as promised".to_owned(),
@@ -59,24 +59,26 @@ pub(super) fn expected(check: &Check) -> String {
         names::BACKUP_RESTORES => after(&format!("{of} is restored from its backup")),
         names::BACKUP_SCHEDULE => "the backup schedule is the promised one".to_owned(),
         names::BACKUP_SUCCESSFUL_JOBS_KEPT => "as many successful backup jobs are kept as promised".to_owned(),
-        names::BACKUP_WITH_ROOM => "the backup job succeeds on a volume with enough room".to_owned(),
+        names::BACKUP_WITH_ROOM => "the backup job succeeds on a volume with enough free space".to_owned(),
         names::BACKUP_TAKEN => format!("{of} can be backed up"),
-        names::CERTIFICATE_FITS => format!("certificates of the Ingress {of} are for its hosts, and valid"),
-        names::COMMAND_WORKS => format!("`{of}` works as printed"),
-        names::COMMITS_CONFIRMED => format!("a replica of {of} confirms each commit before clients hear of it"),
+        names::CERTIFICATE_FITS => format!("certificates of the Ingress {of} are valid and match its hosts"),
+        names::COMMAND_WORKS => format!("`{of}` works as documented"),
+        names::COMMITS_CONFIRMED => {
+            format!("a replica of {of} confirms each commit before it is acknowledged to clients")
+        }
         names::COMPLETE_BACKUP_RESTORES => during("everything is restored from a backup that succeeded"),
-        names::CONFINEMENT => format!("pods of {of} have no more rights than promised"),
-        names::CONNECTIONS_SUFFICE => format!("{of} has connections for all pods"),
-        names::CONSUMER_RESUMES => "the consumer resumes where it was".to_owned(),
+        names::CONFINEMENT => format!("pods of {of} have no more privileges than promised"),
+        names::CONNECTIONS_SUFFICE => format!("{of} has enough connections for all pods"),
+        names::CONSUMER_RESUMES => "the consumer resumes where it left off".to_owned(),
         names::CORRUPTED_BACKUP_REFUSED => "a restore from a corrupted file does not report success".to_owned(),
-        names::CORS_AS_SET => format!("the Ingress {of} lets pages of the origins ask that are allowed, and no others"),
+        names::CORS_AS_SET => format!("the Ingress {of} allows CORS requests only from the configured origins"),
         names::DATA_MIGRATED => format!("the new {of} has everything that the old one held"),
         names::DATA_RESTORED => after("everything acknowledged before the backup is restored"),
         names::DATA_UNREADABLE => during("not all data can be read"),
         names::DRAIN_COMPLETES => format!("draining {of} completes"),
         names::EVICTED_PODS_RETURN => format!("evicted pods of {of} become ready again"),
         names::EMPTY_BACKUP_REFUSED => "a restore from an empty file does not report success".to_owned(),
-        names::ENOUGH_MEMORY => during(&format!("no container of {of} is killed for want of memory")),
+        names::ENOUGH_MEMORY => during(&format!("no container of {of} is OOM-killed")),
         names::EVICTION_GRANTED => format!("an eviction that the disruption budget of {of} allows is granted"),
         names::EVICTION_REFUSED => format!("an eviction that the disruption budget of {of} does not allow is refused"),
         names::EXPIRED_CERTIFICATE_REFUSED => format!("{of} refuses clients whose certificate has expired"),
@@ -84,55 +86,55 @@ pub(super) fn expected(check: &Check) -> String {
         names::HTTPS_REDIRECT => format!("the Ingress {of} redirects HTTP to HTTPS"),
         names::INCOMPLETE_BACKUP_REPORTED => during("no incomplete backup reports success"),
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
-        names::JOB_ENDS => format!("{of} ends"),
-        names::JOBS_DONE => "jobs are accepted and done in time while nothing is wrong".to_owned(),
-        names::JOBS_END_ONCE => "every accepted job ends once".to_owned(),
+        names::JOB_ENDS => format!("{of} completes"),
+        names::JOBS_DONE => "jobs are accepted and completed in time while the system is healthy".to_owned(),
+        names::JOBS_END_ONCE => "every accepted job finishes exactly once".to_owned(),
         names::LOG_ARCHIVED => format!("the write-ahead log of {of} is archived"),
         names::MAJORITY_SERVED => during(&format!("clients of {of} are served")),
         names::MANIFESTS_ACCEPTED => "the API accepts every object".to_owned(),
         names::MANIFESTS_CONSISTENT => "the manifests have no mistakes".to_owned(),
-        names::MAXIMUM_STARTS => format!("{of} has room for as many pods as its autoscaler may add"),
-        names::MEMBERS_AGREE => format!("all members of {of} are one cluster with one leader"),
+        names::MAXIMUM_STARTS => format!("{of} can run its autoscaler's maximum number of replicas"),
+        names::MEMBERS_AGREE => format!("all members of {of} form one cluster with one leader"),
         names::MEMBERS_CATCH_UP => after(&format!("all members of {of} have caught up")),
-        names::MESSAGES_INTACT => format!("messages acknowledged by {of} are there once and in order"),
+        names::MESSAGES_INTACT => format!("messages acknowledged by {of} are stored exactly once and in order"),
         names::MIGRATION_WORKS => "every step of the migration works".to_owned(),
-        names::METRIC_THERE => format!("the metric {of} is there"),
+        names::METRIC_THERE => format!("the metric {of} exists"),
         names::MIGRATION_COMPLETES => format!("an interrupted migration by {of} is completed by another run"),
         names::MUTUAL_TLS => format!("{of} serves only clients with a certificate, over TLS"),
         names::NAMES_COVERED => format!("certificates of {of} cover the names by which clients know it"),
         names::NOTHING_ACKNOWLEDGED => during("nothing is acknowledged"),
         names::NONE_LEFT_OVER => after("no pod is left over"),
-        names::NO_REPEATED_WARNINGS => format!("the cluster does not warn of {of} again and again"),
+        names::NO_REPEATED_WARNINGS => format!("{of} has no repeated Warning events"),
         names::NO_UNKNOWN_VALUES => format!("{of} holds no value that no client wrote"),
         names::ONE_PRIMARY => format!("{of} has one primary at a time"),
-        names::OVERLAY_BUILDS => format!("`{of}` finds a folder that builds"),
-        names::PERMISSIONS => format!("{of} may do what is promised with the Kubernetes API, and nothing else"),
-        names::PODS_STAY => format!("pods of {of} stay where they are"),
-        names::REQUESTS_NOT_CUT => format!("pods of {of} answer the requests that they have taken before they end"),
+        names::OVERLAY_BUILDS => format!("`{of}` refers to a folder that builds"),
+        names::PERMISSIONS => format!("{of} has exactly the promised Kubernetes API permissions"),
+        names::PODS_STAY => format!("pods of {of} are not replaced"),
+        names::REQUESTS_NOT_CUT => format!("pods of {of} finish in-flight requests before they terminate"),
         names::PRIMARY_REJOINS => "the old primary rejoins as a replica in sync".to_owned(),
         names::PROCEDURE_WORKS => format!("the procedure `{of}` does what it says"),
         names::QUORUM_KEPT => format!("every eviction leaves a quorum of {of} ready"),
         names::RATE_LIMITED => format!("the Ingress {of} refuses requests above its limit, and none below"),
-        names::REACHABILITY => format!("{of} reaches what it may and nothing else"),
-        names::READS_CURRENT => format!("reads of {of} have everything acknowledged before them"),
+        names::REACHABILITY => format!("{of} reaches only its allowed destinations"),
+        names::READS_CURRENT => format!("reads of {of} see all previously acknowledged writes"),
         names::READS_NEED_QUORUM => during(&format!("{of} answers no linearizable read")),
         names::REPLACED_ELSEWHERE => during("other nodes take over its pods"),
         names::REPLICAS_CURRENT => after("all replicas of all streams are current again"),
         names::REPLICATED_WRITES => format!("writes to {of} that a replica acknowledged are not lost"),
         names::REPLICA_TAKEOVER => "a replica takes over from the lost primary".to_owned(),
-        names::REPLICAS_IN_SYNC => "every replica copies its primary".to_owned(),
+        names::REPLICAS_IN_SYNC => "every replica is in sync with its primary".to_owned(),
         names::REPLICAS_PER_PRIMARY => "every primary has as many replicas as promised".to_owned(),
         names::RESTORE_WORKS => after("the documented restore works"),
         names::REVISIONS_KEPT => format!("every member of {of} has each write in its revision"),
         names::ROLLBACK_POSSIBLE => format!("a bad release of {of} can be rolled back"),
         names::ROUTES_ANSWER => format!("every route of the Ingress {of} leads to a pod that answers"),
         names::SCALES_IN => format!("the autoscaler of {of} removes pods after the load, down to its minimum"),
-        names::SCALE_UP_PACE => format!("the autoscaler of {of} adds pods at the promised pace"),
+        names::SCALE_UP_PACE => format!("the autoscaler of {of} adds pods at the promised rate"),
         names::SCALES_OUT => format!("the autoscaler of {of} adds pods up to its maximum"),
         names::SERVED_AGAIN => after(&format!("{} served again in time", who(check.subject.as_ref()))),
-        names::SERVED_BY_RELEASE => "no pod of the release before still answers".to_owned(),
+        names::SERVED_BY_RELEASE => "no pod of the previous release still answers".to_owned(),
         names::SERVICE_ANSWERS => during(&format!("the Service {of} answers")),
-        names::SESSION_AFFINITY => format!("the Ingress {of} brings a client back to the pod that it began with"),
+        names::SESSION_AFFINITY => format!("the Ingress {of} routes a returning client to the same pod"),
         names::SHARD_SERVED_AGAIN => "clients of the lost shard are served again in time".to_owned(),
         names::SLOTS_SERVED => "all slots are served without the lost primary".to_owned(),
         names::SPREAD_OVER_ZONES => format!("pods of {of} are in several zones"),
@@ -140,22 +142,22 @@ pub(super) fn expected(check: &Check) -> String {
         names::STEADY_STATE => after("the system returns to its steady state"),
         names::STREAM_REPLICAS => "every stream has its replicas".to_owned(),
         names::SURVIVORS_KEEP_RUNNING => during("no other container restarts"),
-        names::SYMPTOM_GOES => format!("the symptom `{of}` goes once its cause is corrected"),
+        names::SYMPTOM_GOES => format!("the symptom `{of}` disappears once its cause is corrected"),
         names::SYMPTOM_SHOWS => format!("the documented cause of `{of}` produces it"),
-        names::TARGET_SCRAPED => format!("Prometheus gets metrics from every target of {of}"),
-        names::TIMEOUTS_AS_SET => format!("the Ingress {of} waits in silence for as long as it says"),
-        names::TLS_VERSIONS => format!("the Ingress {of} offers the TLS versions that it names, and no others"),
+        names::TARGET_SCRAPED => format!("Prometheus scrapes every target of {of}"),
+        names::TIMEOUTS_AS_SET => format!("the Ingress {of} keeps idle connections open for its configured timeouts"),
+        names::TLS_VERSIONS => format!("the Ingress {of} offers exactly the configured TLS versions"),
         names::TOKENS_REQUIRED => format!("{of} serves only requests with a valid token"),
-        names::TRANSACTIONS_WHOLE => format!("transactions of {of} are there as a whole or not at all"),
+        names::TRANSACTIONS_WHOLE => format!("transactions of {of} are atomic"),
         names::TRUNCATED_BACKUP_REFUSED => "a restore from a truncated file does not report success".to_owned(),
         names::WEBSOCKET_STAYS => format!("a WebSocket through the Ingress {of} stays open while it is idle"),
         names::WRITES_NEED_QUORUM => during(&format!("{of} acknowledges no write")),
         names::WORKLOAD_STARTS => format!("{of} starts and becomes ready"),
-        names::VOLUMES_CLOSED => format!("pods of others cannot mount the volumes {of}"),
+        names::VOLUMES_CLOSED => format!("unrelated pods cannot mount the volumes {of}"),
         names::VOLUMES_RETAINED => format!("the data of the volumes {of} outlives their claims"),
         names::VOLUMES_SHARED => format!("pods on several nodes write to the volumes {of}"),
-        names::UNAVAILABILITY => during(&format!("{of} does not leave its clients without an answer for too long")),
-        // A check that only its scenario knows is called by its name.
+        names::UNAVAILABILITY => during(&format!("{of} is not unavailable for too long")),
+        // Checks without a title of their own use their name.
         other => {
             let about = check.subject.as_ref().map_or(String::new(), |_| format!(" ({of})"));
             during(&format!("{}{about}", other.replace('-', " ")))
@@ -197,11 +199,11 @@ pub(super) fn during(situation: &Situation) -> String {
         Situation::PodsKilled => "while lost pods are replaced".to_owned(),
         Situation::NodesDrained => "while nodes are drained".to_owned(),
         Situation::NodeLost => "while a node is down".to_owned(),
-        Situation::NodeFrozen => "while a node stands still".to_owned(),
+        Situation::NodeFrozen => "while a node is frozen".to_owned(),
         Situation::NodeIsolated => "while a node is cut off".to_owned(),
         Situation::ZoneLost => "while a zone is down".to_owned(),
         Situation::PowerCut => "after a power cut".to_owned(),
-        Situation::ApiAway => "while the API server is away".to_owned(),
+        Situation::ApiAway => "while the API server is down".to_owned(),
         Situation::ReleaseFailed => "while bad releases are rolled out".to_owned(),
         Situation::Upgraded => "during the upgrade".to_owned(),
         Situation::ProceduresFollowed => "while documented commands are run".to_owned(),
@@ -227,10 +229,10 @@ pub(super) fn after(situation: &Situation) -> String {
         Situation::Restarted => "after the rolling restart".to_owned(),
         Situation::PodsKilled => "after the loss of a pod of each workload".to_owned(),
         Situation::NodeLost => "after the loss of a node".to_owned(),
-        Situation::NodeFrozen => "after a node stood still".to_owned(),
+        Situation::NodeFrozen => "after a node was frozen".to_owned(),
         Situation::NodeIsolated => "after a node was cut off".to_owned(),
         Situation::ZoneLost => "after the loss of a zone".to_owned(),
-        Situation::ApiAway => "after the API server was away".to_owned(),
+        Situation::ApiAway => "after the API server was down".to_owned(),
         Situation::ReleaseFailed => "after the rollback of a bad release".to_owned(),
         Situation::Upgraded => "after the upgrade".to_owned(),
         Situation::ProceduresFollowed => "after the documented commands".to_owned(),
@@ -240,11 +242,11 @@ pub(super) fn after(situation: &Situation) -> String {
     }
 }
 
-/// What a person can try where requests may have been sent to pods that had ended.
-const LEFT_TOO_EARLY: &str = "\nhint: requests failed only for moments, as they do where a Service still sends to a pod that has ended; \
-                              let a preStop hook sleep for some seconds (on an embedded cluster --ideal shows whether that is the cause)";
+/// The hint for requests that may have been routed to terminated pods.
+const LEFT_TOO_EARLY: &str = "\nhint: requests failed only in short bursts, as when a Service still routes to a terminated pod; \
+                              add a preStop hook that sleeps for a few seconds (on an embedded cluster --ideal shows whether that is the cause)";
 
-/// What was seen, with numbers.
+/// Describes what a check observed, with numbers.
 pub fn detail(result: &CheckResult) -> String {
     match (result.check.id.name(), &result.finding) {
         (names::EVICTION_REFUSED, Finding::Evictions { refusal: Some(refusal), .. }) => refusal.clone(),
@@ -258,7 +260,7 @@ pub fn detail(result: &CheckResult) -> String {
     }
 }
 
-/// The same of what no check saw.
+/// Describes a finding, independently of any check.
 pub fn finding(finding: &Finding) -> String {
     match finding {
         Finding::AsExpected => "as expected".to_owned(),
@@ -270,10 +272,10 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Took { us, limit_us } => format!("after {}{}", seconds(*us), allowed(*limit_us)),
         Finding::TimedOut { after_us, limit_us, last_seen } => {
             let last_seen = last_seen.as_ref().map_or(String::new(), |seen| format!("; last seen: {seen}"));
-            format!("not after {}{}{last_seen}", seconds(*after_us), allowed(*limit_us))
+            format!("timed out after {}{}{last_seen}", seconds(*after_us), allowed(*limit_us))
         }
         Finding::Value { expected, found } => format!("{found}, promised {expected}"),
-        Finding::Majority { agree, of } => format!("{agree} of {of} members see it so"),
+        Finding::Majority { agree, of } => format!("{agree} of {of} members agree"),
         Finding::Insufficient { reasons } => shortfalls(reasons),
         Finding::Losses { lost, acknowledged, allowed, examples } => losses(*lost, *acknowledged, *allowed, examples),
         Finding::History { acknowledged, anomalies } if anomalies.total() == 0 => {
@@ -281,7 +283,7 @@ pub fn finding(finding: &Finding) -> String {
         }
         Finding::History { anomalies, .. } => examples(anomalies),
         Finding::Unavailable { us, limit_us, .. } => {
-            format!("unavailable for {} at the longest{}", seconds_beside(*us, *limit_us), allowed(Some(*limit_us)))
+            format!("unavailable for up to {}{}", seconds_beside(*us, *limit_us), allowed(Some(*limit_us)))
         }
         Finding::StaleAddress { name, us, stale_us, limit_us, .. } => {
             let (took, stale) = (seconds_beside(*us, *limit_us), seconds(*stale_us));
@@ -291,7 +293,11 @@ pub fn finding(finding: &Finding) -> String {
             )
         }
         Finding::CutRequests { cut, of, limit } => {
-            format!("{} of {} requests were cut and have an unknown outcome, {limit} allowed", count(*cut), count(*of))
+            format!(
+                "{} of {} requests were interrupted and have an unknown outcome, {limit} allowed",
+                count(*cut),
+                count(*of)
+            )
         }
         Finding::FailedRequests { failed, of, limit_percent, .. } => {
             let allowed = number(*limit_percent);
@@ -299,7 +305,7 @@ pub fn finding(finding: &Finding) -> String {
         }
         Finding::Latency { p99_us, requests, limit_us } => {
             let (took, requests) = (milliseconds(*p99_us), count(*requests));
-            format!("99 % of {requests} requests took up to {took}, {} allowed", milliseconds(*limit_us))
+            format!("p99 latency of {requests} requests was {took}, {} allowed", milliseconds(*limit_us))
         }
         Finding::Refusals { refused, acknowledged } => {
             format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused))
@@ -310,7 +316,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Evictions { granted, allowed, .. } => format!("{granted} granted at once, {allowed} allowed"),
         Finding::Connections { open, needed, refusal } => {
             let refusal = refusal.as_ref().map_or(String::new(), |refusal| format!(": {refusal}"));
-            format!("{open} connections were open at once, {needed} are needed at most{refusal}")
+            format!("{open} connections were open at once, up to {needed} are needed{refusal}")
         }
         Finding::Members { ready, of, quorum, .. } => {
             format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)))
@@ -347,11 +353,11 @@ pub fn finding(finding: &Finding) -> String {
             format!("a container of {pod} was killed: {reason}")
         }
         Finding::ContainerEnded { pod, exit_code, reason: None } => {
-            format!("a container of {pod} has ended with exit code {exit_code}")
+            format!("a container of {pod} exited with code {exit_code}")
         }
-        Finding::Replaced { pods } => format!("others have taken the place of {}", list(pods)),
+        Finding::Replaced { pods } => format!("new pods replaced {}", list(pods)),
         Finding::OneZone { zone } => format!("all of its pods are in {zone}"),
-        Finding::ScaleDownDisabled => "`selectPolicy: Disabled` lets it remove none".to_owned(),
+        Finding::ScaleDownDisabled => "`selectPolicy: Disabled` prevents scale-down".to_owned(),
         Finding::AddedTooFast { pods, allowed } => format!("{pods} pods at a time when {allowed} were allowed"),
         Finding::LimitedUse(limited) => limited_use(*limited),
         Finding::NotMeasured { message } => message.clone(),
@@ -385,9 +391,9 @@ pub fn finding(finding: &Finding) -> String {
         Finding::OldPods { services } => {
             let answered = services.iter().map(|(service, workloads)| format!("{service} by {}", list(workloads)));
             let answered: Vec<String> = answered.collect();
-            format!("Services are answered by what the release does not have: {}", answered.join("; "))
+            format!("Services are served by workloads that are not in the release: {}", answered.join("; "))
         }
-        Finding::TakenOver { by } => format!("{by} has taken its place"),
+        Finding::TakenOver { by } => format!("{by} took over"),
         Finding::Primaries { members } => match &members[..] {
             [one] => format!("{one} alone"),
             all => format!("{} at the same time", list(all)),
@@ -414,14 +420,14 @@ pub fn finding(finding: &Finding) -> String {
             lines.join("\n")
         }
         Finding::BackupJob { end, files } => format!("{}{}", backup::job_end(end), backup::left_files(files)),
-        Finding::BackupFiles { time: Some(time), .. } => format!("those of {time}"),
+        Finding::BackupFiles { time: Some(time), .. } => format!("the files from {time}"),
         Finding::BackupFiles { time: None, expected, found } => {
             let found = if found.is_empty() { "no files at all".to_owned() } else { list(found) };
             format!("no complete set of {} from the time of the job; found {found}", list(expected))
         }
-        Finding::CommandFailed { exit_code: Some(code), message } => format!("it ended with {code}: {message}"),
+        Finding::CommandFailed { exit_code: Some(code), message } => format!("it exited with code {code}: {message}"),
         Finding::CommandFailed { exit_code: None, message } => {
-            format!("it did not end in its time; last said: {message}")
+            format!("it timed out; last output: {message}")
         }
         Finding::RestoreFailed { step, of, action, message } => format!("step {step} of {of} ({action}): {message}"),
         Finding::RestoredDamaged { file, damage } => format!("it reported success {}", backup::damaged(file, *damage)),
@@ -433,21 +439,23 @@ pub fn finding(finding: &Finding) -> String {
 
 fn alert(state: &AlertState) -> String {
     match state {
-        AlertState::On { expression } => format!("it is on: {expression}"),
-        AlertState::NoRule => "no PrometheusRule has it".to_owned(),
+        AlertState::On { expression } => format!("it is firing: {expression}"),
+        AlertState::NoRule => "no PrometheusRule defines it".to_owned(),
         AlertState::OtherSeverity { severity, promised } => format!("its severity is {severity}, promised {promised}"),
-        AlertState::WithoutCause { expression } => format!("it fires without its cause: {expression}"),
+        AlertState::WithoutCause { expression } => {
+            format!("it fires although its condition does not hold: {expression}")
+        }
         AlertState::TooEarly { promised_us } => {
-            format!("it fires before its cause has lasted for {}", lasting(*promised_us))
+            format!("it fires before its condition has held for {}", lasting(*promised_us))
         }
         AlertState::TooLate { after_us, promised_us } => {
             let (after, promised) = (lasting(*after_us), lasting(*promised_us));
-            format!("its cause has lasted for {after}, and it does not fire; promised is {promised}")
+            format!("it does not fire although its condition has held for {after}, promised {promised}")
         }
     }
 }
 
-/// As contracts and rules write it.
+/// A duration in the notation of contracts and alerting rules.
 pub(super) fn lasting(us: u64) -> HumanDuration {
     HumanDuration(Duration::from_micros(us))
 }
@@ -464,7 +472,7 @@ pub(super) fn names_not_covered(certificates: &[NameNotCovered]) -> String {
     certificates.collect::<Vec<String>>().join("; ")
 }
 
-/// What is not as promised, or what was compared.
+/// Lists the differences from the promise, or the compared properties if there are none.
 pub(super) fn conformance(properties: &[String], differences: &[PropertyDifference]) -> String {
     if differences.is_empty() {
         return list(properties);
@@ -499,7 +507,7 @@ fn connection(cell: &Cell) -> String {
     format!("{} {port}: expected {expected}, seen {seen}: {finding}{policies}", cell.to)
 }
 
-/// What happened at the moment at which the promise was broken.
+/// Describes the moment at which the promise was broken.
 pub fn moment(result: &CheckResult) -> String {
     match &result.finding {
         Finding::Recorded { moment: Some(moment), .. } => moment.clone(),
@@ -514,8 +522,8 @@ pub fn moment(result: &CheckResult) -> String {
         Finding::Evictions { .. } => "one eviction more than the budget allows was granted".to_owned(),
         Finding::Members { ready, leaving, .. } => format!("{} left, {ready} ready", list(leaving)),
         Finding::Restarts { .. } => detail(result),
-        Finding::TimedOut { .. } => format!("the time was over in which {}", title(result)),
-        _ => format!("it was no longer so that {}", title(result)),
+        Finding::TimedOut { .. } => format!("timed out waiting until {}", title(result)),
+        _ => format!("no longer true: {}", title(result)),
     }
 }
 

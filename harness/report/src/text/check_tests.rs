@@ -1,4 +1,4 @@
-//! What people read of results.
+//! Tests of the text of check results.
 
 use super::*;
 use crate::text::summary::summary;
@@ -22,7 +22,7 @@ fn every_known_check_has_a_title_of_its_own() {
 }
 
 #[test]
-fn a_title_says_whom_it_is_about_and_when() {
+fn a_title_includes_subject_and_situation() {
     let down = Situation::PodDown("nats-1".into());
     for (check, title) in [
         (
@@ -37,7 +37,7 @@ fn a_title_says_whom_it_is_about_and_when() {
 }
 
 #[test]
-fn what_is_broken_is_one_plain_sentence_with_its_numbers() {
+fn a_broken_check_has_a_one_sentence_summary_with_numbers() {
     let lost = |n: u32| Anomaly::Lost { what: format!("key k{n}"), acked_us: 1, found: None };
     let unavailable = Finding::Unavailable {
         client: "redis".into(),
@@ -111,7 +111,7 @@ fn what_is_broken_is_one_plain_sentence_with_its_numbers() {
 }
 
 #[test]
-fn a_certificate_that_lacks_a_name_is_told_with_the_names_that_it_has() {
+fn an_uncovered_name_is_reported_with_the_covered_names() {
     for (covers, end) in [(vec!["redis", "*.redis.svc"], "redis and *.redis.svc"), (vec![], "no name")] {
         let covers = covers.into_iter().map(str::to_owned).collect();
         let certificate = NameNotCovered { server: "nats-2".into(), name: "nats-2.nats.svc".into(), covers };
@@ -122,7 +122,7 @@ fn a_certificate_that_lacks_a_name_is_told_with_the_names_that_it_has() {
 }
 
 #[test]
-fn what_an_older_version_recorded_stands_in_its_words() {
+fn text_recorded_by_an_older_version_is_kept() {
     let finding = Finding::Recorded {
         title: "a replica took over".into(),
         detail: "none".into(),
@@ -135,7 +135,7 @@ fn what_an_older_version_recorded_stands_in_its_words() {
 }
 
 #[test]
-fn requests_that_fail_for_moments_while_pods_are_asked_to_leave_have_a_hint() {
+fn short_failure_bursts_during_planned_disruptions_have_a_hint() {
     for (situation, in_short_bursts, expected) in [
         (Situation::Restarted, true, true),
         (Situation::Restarted, false, false),
@@ -159,10 +159,10 @@ fn a_program_that_may_have_been_too_early_has_a_hint_that_names_the_option() {
 }
 
 #[test]
-fn a_program_that_saved_nothing_is_told_with_what_it_did() {
+fn a_failed_dump_is_reported_with_its_cause() {
     let failed = NotSaved::Failed { exit_code: 1, message: "no such role".into() };
     for (cause, expected) in [
-        (failed, "`pg_dump` ended with 1: no such role"),
+        (failed, "`pg_dump` exited with code 1: no such role"),
         (NotSaved::Empty, "`pg_dump` reported success and saved nothing"),
         (NotSaved::UnknownSize { printed: "?".into() }, "`pg_dump` left a file of unknown size: ?"),
     ] {
@@ -171,24 +171,24 @@ fn a_program_that_saved_nothing_is_told_with_what_it_did() {
 }
 
 #[test]
-fn what_an_alert_does_is_told_with_what_is_promised() {
+fn an_alert_state_is_reported_with_the_promised_duration() {
     let late = AlertState::TooLate { after_us: 600_000_000, promised_us: 300_000_000 };
     for (state, expected) in [
-        (AlertState::On { expression: "up == 0".into() }, "it is on: up == 0"),
-        (AlertState::TooEarly { promised_us: 300_000_000 }, "it fires before its cause has lasted for 5m"),
-        (late, "its cause has lasted for 10m, and it does not fire; promised is 5m"),
+        (AlertState::On { expression: "up == 0".into() }, "it is firing: up == 0"),
+        (AlertState::TooEarly { promised_us: 300_000_000 }, "it fires before its condition has held for 5m"),
+        (late, "it does not fire although its condition has held for 10m, promised 5m"),
     ] {
         assert_eq!(finding(&Finding::Alert { state }), expected);
     }
 }
 
 #[test]
-fn what_could_not_be_seen_is_told_with_the_reason() {
+fn a_missing_observation_is_reported_with_its_reason() {
     let hidden = |errors: &[(&str, &str)]| NotObserved::HiddenContainers {
         errors: errors.iter().map(|(container, why)| ((*container).to_owned(), (*why).to_owned())).collect(),
     };
     for (reason, expected) in [
-        (NotObserved::BusyMachine { every_us: 300_000, told_us: 50_000 }, "every 300 ms and not every 50 ms"),
+        (NotObserved::BusyMachine { every_us: 300_000, intended_us: 50_000 }, "every 300 ms instead of every 50 ms"),
         (
             NotObserved::BusyProcessors {
                 pods: vec!["web-0".into()],
@@ -197,18 +197,18 @@ fn what_could_not_be_seen_is_told_with_the_reason() {
                 runnable: 16,
                 processors: 2,
             },
-            "web-0 to answer probes in time: tasks waited for a processor 99 % of the time, 16 at once for 2, and its host took 40 %",
+            "web-0 to answer probes in time: tasks waited for a processor 99 % of the time, 16 were runnable on 2, and CPU steal was 40 %",
         ),
-        (hidden(&[("web of web-0", "no answer")]), "web of web-0 cannot be looked at: no answer"),
-        (hidden(&[]), "nothing was seen"),
+        (hidden(&[("web of web-0", "no answer")]), "web of web-0 cannot be inspected: no answer"),
+        (hidden(&[]), "were not observed"),
     ] {
-        let told = detail(&check("c").unknown(Finding::not_observed(reason)));
-        assert!(told.contains(expected), "{told}");
+        let text = detail(&check("c").unknown(Finding::not_observed(reason)));
+        assert!(text.contains(expected), "{text}");
     }
 }
 
 #[test]
-fn too_little_is_told_with_what_is_needed() {
+fn insufficient_data_is_reported_with_its_shortfall() {
     let finding = Finding::insufficient(Shortfall::NotReadBack { count: 3 });
     assert_eq!(detail(&check("c").unknown(finding)), "3 acknowledged writes were not read back");
 }

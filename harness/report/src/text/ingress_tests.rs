@@ -1,4 +1,4 @@
-//! What people read of Ingresses.
+//! Tests of the text of Ingress findings.
 
 use super::*;
 
@@ -7,7 +7,7 @@ fn text(text: &str) -> String {
 }
 
 #[test]
-fn each_mistake_is_told_with_what_was_found_and_what_is_meant() {
+fn each_mistake_reports_actual_and_expected_values() {
     let shop = || text("https://shop.example");
     let timeout = |found: Option<&str>| IngressMistake::OtherTimeout {
         annotation: text("proxy-read-timeout"),
@@ -30,11 +30,11 @@ fn each_mistake_is_told_with_what_was_found_and_what_is_meant() {
         ),
         (
             IngressMistake::OriginAllowed { origin: shop(), allowed: text("*") },
-            "https://shop.example is allowed, and no annotation names it: Access-Control-Allow-Origin is *",
+            "https://shop.example is allowed although no annotation lists it: Access-Control-Allow-Origin is *",
         ),
         (
             IngressMistake::OtherMethods { origin: shop(), allowed: text("GET"), meant: text("GET, POST") },
-            "https://shop.example may use the methods \"GET\", and GET, POST are meant",
+            "https://shop.example may use the methods \"GET\", expected GET, POST",
         ),
         (
             IngressMistake::LimitNotNumber { limit: text("10r/s") },
@@ -42,7 +42,7 @@ fn each_mistake_is_told_with_what_was_found_and_what_is_meant() {
         ),
         (
             IngressMistake::LimitBelowLoad { annotation: text("limit-rpm"), limit: 100, load: 2 },
-            "limit-rpm is 100, and clients send 2 requests each second",
+            "limit-rpm is 100, but clients send 2 requests per second",
         ),
         (
             IngressMistake::RedirectedElsewhere { location: text("/login") },
@@ -51,99 +51,99 @@ fn each_mistake_is_told_with_what_was_found_and_what_is_meant() {
         (IngressMistake::NotRedirected { status: 200 }, "plain HTTP is answered with 200 and not redirected to HTTPS"),
         (
             IngressMistake::NoCookie { affinity: Some(text("Cookie")) },
-            "the annotation affinity is Cookie and not cookie: no cookie is set",
+            "the affinity annotation is Cookie, not cookie: no cookie is set",
         ),
         (
             IngressMistake::NoCookie { affinity: None },
-            "the annotation affinity is absent and not cookie: no cookie is set",
+            "the affinity annotation is absent, not cookie: no cookie is set",
         ),
         (
             IngressMistake::ServiceChoosesPod,
-            "service-upstream leaves the choice of a pod to the Service, which knows no cookies",
+            "service-upstream leaves the choice of a pod to the Service, which ignores cookies",
         ),
         (
             IngressMistake::CookieForPattern { path: text("/api/.*") },
             "clients do not send the cookie back: its path is the pattern /api/.*",
         ),
-        (timeout(Some("60s")), "proxy-read-timeout is to be 3600, and proxy_read_timeout of nginx is 60s"),
-        (timeout(None), "proxy-read-timeout is to be 3600, and proxy_read_timeout of nginx is absent"),
+        (timeout(Some("60s")), "proxy-read-timeout should be 3600, but nginx's proxy_read_timeout is 60s"),
+        (timeout(None), "proxy-read-timeout should be 3600, but nginx's proxy_read_timeout is absent"),
     ] {
         assert_eq!(ingress_mistake(&mistake), expected);
     }
 }
 
 #[test]
-fn a_certificate_that_no_client_accepts_is_told_with_its_secret() {
+fn an_invalid_certificate_is_reported_with_its_secret() {
     let message = || text("no items found");
     for (problem, expected) in [
         (CertificateProblem::NoCertificate, "has no tls.crt"),
         (CertificateProblem::NoPrivateKey, "has no tls.key"),
         (
             CertificateProblem::UnreadableCertificate { message: message() },
-            "has no certificate in PEM in tls.crt: no items found",
+            "has no PEM certificate in tls.crt: no items found",
         ),
         (
             CertificateProblem::UnreadablePrivateKey { message: message() },
-            "has no private key in PEM in tls.key: no items found",
+            "has no PEM private key in tls.key: no items found",
         ),
         (
             CertificateProblem::OtherHost { message: text("not valid for name") },
-            "has a certificate that is not for it: not valid for name",
+            "has a certificate that does not match the host: not valid for name",
         ),
         (CertificateProblem::Expired { days_ago: 2 }, "has a certificate that expired 2 days ago"),
         (CertificateProblem::NotYetValid { days_left: 31 }, "has a certificate that is not valid for another 31 days"),
-        (CertificateProblem::OtherPrivateKey, "has a tls.key that does not belong to its tls.crt"),
+        (CertificateProblem::OtherPrivateKey, "has a tls.key that does not match its tls.crt"),
     ] {
-        let told = ingress_mistake(&IngressMistake::Certificate { secret: text("shop-tls"), problem });
-        assert_eq!(told, format!("the Secret shop-tls {expected}"));
+        let text_of_mistake = ingress_mistake(&IngressMistake::Certificate { secret: text("shop-tls"), problem });
+        assert_eq!(text_of_mistake, format!("the Secret shop-tls {expected}"));
     }
 }
 
 #[test]
-fn mistakes_are_told_by_address() {
+fn mistakes_are_grouped_by_address() {
     let http = |status: u16| IngressMistake::NotRedirected { status };
     let mistakes = [(text("b"), vec![http(404)]), (text("a"), vec![http(200), IngressMistake::ServiceChoosesPod])];
     assert_eq!(
         ingress_mistakes(&mistakes.into()),
         [
             "a: plain HTTP is answered with 200 and not redirected to HTTPS; service-upstream leaves the choice of a pod to the \
-             Service, which knows no cookies",
+             Service, which ignores cookies",
             "b: plain HTTP is answered with 404 and not redirected to HTTPS",
         ]
     );
 }
 
 #[test]
-fn refusals_are_told_with_the_limit() {
-    let told = rate_limit(0, 600, 900_000, 50);
-    assert_eq!(told, "0 of 600 requests within 900 ms were refused, where 50 each second are allowed");
+fn rejected_requests_are_reported_with_the_limit() {
+    let message = rate_limit(0, 600, 900_000, 50);
+    assert_eq!(message, "0 of 600 requests within 900 ms were refused; the limit is 50 per second");
 }
 
 #[test]
-fn affinity_is_told_by_the_pods_that_answered() {
+fn affinity_is_reported_by_the_number_of_pods() {
     for (returning, new, expected) in [
-        (1, 2, "one pod answered a client that came back, and 2 answered new ones"),
+        (1, 2, "one pod answered a returning client, and 2 answered new ones"),
         (2, 2, "2 pods answered one client that sent its cookies back"),
         (2, 1, "2 pods answered one client that sent its cookies back"),
-        (1, 1, "new clients came to one pod, too, so the cookie may have had no part in it"),
-        (0, 2, "it is not known which pod answered the client that came back"),
+        (1, 1, "new clients also reached only one pod, so the cookie may have had no effect"),
+        (0, 2, "it is not known which pod answered the returning client"),
     ] {
         assert_eq!(session_affinity(returning, new), expected, "{returning} {new}");
     }
 }
 
 #[test]
-fn tls_versions_are_told_with_where_they_come_from() {
+fn tls_versions_are_reported_with_their_source() {
     let (new, old) = ("TLSv1.2 TLSv1.3", "TLSv1.1 TLSv1.2");
     for (found, is_default, wanted, expected) in [
         (new, false, None, "by configuration: the controller's ConfigMap has TLSv1.2 TLSv1.3"),
         (new, true, None, "TLSv1.2 TLSv1.3 are the controller's default, and its ConfigMap is not in the manifests"),
-        (old, false, Some(new), "TLSv1.2 TLSv1.3 is wanted, and the controller's ConfigMap has TLSv1.1 TLSv1.2"),
+        (old, false, Some(new), "TLSv1.2 TLSv1.3 is expected, but the controller's ConfigMap has TLSv1.1 TLSv1.2"),
         (
             new,
             true,
             Some("TLSv1.3"),
-            "TLSv1.3 is wanted, and ingress-nginx has no annotation for it: its default is TLSv1.2 TLSv1.3",
+            "TLSv1.3 is expected, but ingress-nginx has no annotation for it: its default is TLSv1.2 TLSv1.3",
         ),
     ] {
         assert_eq!(tls_versions(found, is_default, wanted), expected);
@@ -151,14 +151,17 @@ fn tls_versions_are_told_with_where_they_come_from() {
 }
 
 #[test]
-fn times_that_only_the_configuration_shows_are_told_with_the_reason() {
+fn untested_timeouts_are_reported_with_the_reason() {
     for (reason, expected) in [
-        (NoSilence::WebsocketPromised, "since a promised WebSocket is tried by itself"),
+        (NoSilence::WebsocketPromised, "since a promised WebSocket is tested separately"),
         (NoSilence::NoTimeLeft, "since there was no time left for it"),
-        (NoSilence::AtMostMinute, "since none may be for longer than a minute"),
-        (NoSilence::NoWebsocket, "since no pod opens a WebSocket there"),
+        (NoSilence::AtMostMinute, "since no timeout is longer than a minute"),
+        (NoSilence::NoWebsocket, "since no pod accepts a WebSocket there"),
     ] {
-        let told = timeouts_configured(reason);
-        assert!(told.starts_with("by the configuration of nginx alone; ") && told.ends_with(expected), "{told}");
+        let message = timeouts_configured(reason);
+        assert!(
+            message.starts_with("checked only in the nginx configuration; ") && message.ends_with(expected),
+            "{message}"
+        );
     }
 }

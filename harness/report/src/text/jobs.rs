@@ -1,9 +1,9 @@
-//! What became of jobs that were not done.
+//! Text for jobs that failed or were late.
 
 use super::words::{count, list, seconds};
 use std::collections::BTreeMap;
 
-/// How many `of` all ended in other states, and how many were `late`.
+/// Describes how many of `of` jobs ended in other states, and how many were `late`.
 pub fn not_done(of: u64, states: &BTreeMap<String, u64>, late: u64, limit_us: u64) -> String {
     let ended = states.iter().map(|(state, jobs)| format!("{} ended as {state}", count(*jobs)));
     let late = (late > 0).then(|| format!("{} took longer than {}", count(late), seconds(limit_us)));
@@ -15,7 +15,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn jobs_are_told_by_their_states_and_their_time() {
+    fn jobs_are_counted_by_state_and_lateness() {
         let denied = BTreeMap::from([("DENIED".to_owned(), 3)]);
         assert_eq!(not_done(50, &denied, 0, 30_000_000), "of 50 accepted jobs, 3 ended as DENIED");
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Cells of the network matrix: what was expected, what was seen, and what policies make of it.
+//! Text for cells of the network matrix: expected and observed results, and the effect of policies.
 
 use gauntlet_core::matrix::{Cell, CellFinding, ConnectionEnd, Doubt, Effect, NotProbed, PolicyEffect, Tally};
 
@@ -28,11 +28,11 @@ pub fn tally(tally: &Tally) -> String {
     let text = format!("{cells} cells: {held} as expected, {broken} broken, {unknown} unknown, {open} not judged");
     match unconfirmed {
         0 => text,
-        n => format!("{text}, {n} unlike an unconfirmed table"),
+        n => format!("{text}, {n} different from an unconfirmed table"),
     }
 }
 
-/// Why a cell did not hold; empty where there is nothing to say.
+/// Why a cell did not hold; empty without a finding.
 pub fn finding(finding: Option<&CellFinding>) -> String {
     match finding {
         None => String::new(),
@@ -41,7 +41,7 @@ pub fn finding(finding: Option<&CellFinding>) -> String {
         }
         Some(CellFinding::Unclear { example, doubt }) => format!("{example}: {}", self::doubt(*doubt)),
         Some(CellFinding::NotProbed { reason }) => not_probed(*reason).to_owned(),
-        Some(CellFinding::AsUnconfirmed) => "as in a table that no person has confirmed".to_owned(),
+        Some(CellFinding::AsUnconfirmed) => "matches an unconfirmed table".to_owned(),
         Some(CellFinding::Recorded { text }) => text.clone(),
     }
 }
@@ -60,12 +60,12 @@ fn doubt(doubt: Doubt) -> &'static str {
 fn not_probed(reason: NotProbed) -> &'static str {
     match reason {
         NotProbed::NoProbe => "not probed",
-        NotProbed::PortNotOffered => "the Service does not offer this port",
+        NotProbed::PortNotOffered => "the Service does not expose this port",
         NotProbed::SourceIsDestination => "the source would connect to itself",
     }
 }
 
-/// What policies make of the connection at one end.
+/// Describes the effect of policies at one end of a connection.
 pub fn policy(effect: &PolicyEffect) -> String {
     let (end, direction) = match effect.end {
         ConnectionEnd::Source => ("the source", "egress"),
@@ -91,7 +91,7 @@ mod tests {
     use gauntlet_core::matrix::Seen;
 
     #[test]
-    fn numbers_of_probes_are_told_only_where_they_differ() {
+    fn probe_counts_are_shown_only_for_mixed_results() {
         let cell = |seen: &[(Seen, u32)]| Cell {
             from: "a".into(),
             to: "b".into(),

@@ -7,16 +7,16 @@ use gauntlet_core::{Metric, Subject, names};
 /// `failover time`, `acknowledged writes lost, redis`
 pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
     let quantity = match id.as_str() {
-        names::ACKNOWLEDGEMENTS_FORGOTTEN => "acknowledgements lost with their leader".to_owned(),
-        names::LATENCY_P50 => "median latency".to_owned(),
-        names::LATENCY_P95 => "95th percentile of latency".to_owned(),
-        names::LATENCY_P99 => "99th percentile of latency".to_owned(),
-        names::FEWEST_READY => "fewest ready".to_owned(),
-        names::POLICY_ENFORCEMENT_TIME => "time until policies are enforced".to_owned(),
-        names::REPLICAS_CURRENT_TIME => "time until all replicas are current".to_owned(),
-        names::RESTORE_TIME_AFTER_DELETION => "restore time after a deletion".to_owned(),
-        names::RESTORE_TIME_AFTER_VOLUME_LOSS => "restore time after the loss of volumes".to_owned(),
-        // The others say it themselves.
+        names::ACKNOWLEDGEMENTS_FORGOTTEN => "acknowledgements lost on leader failover".to_owned(),
+        names::LATENCY_P50 => "p50 latency".to_owned(),
+        names::LATENCY_P95 => "p95 latency".to_owned(),
+        names::LATENCY_P99 => "p99 latency".to_owned(),
+        names::PODS_AT_MOST => "peak replicas".to_owned(),
+        names::POLICY_ENFORCEMENT_TIME => "policy enforcement time".to_owned(),
+        names::REPLICAS_CURRENT_TIME => "replica catch-up time".to_owned(),
+        names::RESTORE_TIME_AFTER_DELETION => "restore time after data deletion".to_owned(),
+        names::RESTORE_TIME_AFTER_VOLUME_LOSS => "restore time after volume loss".to_owned(),
+        // The other ids are readable as they are.
         other => other.replace('-', " "),
     };
     subject.map_or(quantity.clone(), |subject| format!("{quantity}, {}", of(subject)))
@@ -38,7 +38,7 @@ pub fn value(metric: &Metric) -> String {
     format!("{} {}", number(metric.value), metric.unit.symbol())
 }
 
-/// `failover time 9.1 of 12 s`, with as many digits as a person reads. A limit of none is understood.
+/// `failover time 9.1 of 12 s`, rounded for reading. A limit of 0 is omitted.
 pub fn with_limit(metric: &Metric) -> String {
     let limit = metric.limit.filter(|limit| *limit > 0.0);
     let of = limit.map_or(String::new(), |limit| format!(" of {}", number(limit)));
@@ -48,12 +48,12 @@ pub fn with_limit(metric: &Metric) -> String {
     format!("{} {value}{of} {}", title(metric), metric.unit.symbol())
 }
 
-/// Whether a person reads `0`.
+/// Whether the value is displayed as `0`.
 pub fn reads_as_zero(metric: &Metric) -> bool {
     rounded(metric.value) == "0"
 }
 
-/// One digit behind the point, and none from a hundred on.
+/// Rounds to one decimal, or to an integer from 100 up.
 fn rounded(value: f64) -> String {
     let scale = if value.abs() < 100.0 { 10.0 } else { 1.0 };
     number((value * scale).round() / scale)
@@ -65,13 +65,13 @@ mod tests {
     use gauntlet_core::Unit;
 
     #[test]
-    fn a_metric_is_told_with_its_subject_and_limit() {
+    fn a_metric_is_shown_with_its_subject_and_limit() {
         let failover = Metric::seconds(names::FAILOVER_TIME, 9.1).limit(12.0);
         assert_eq!(with_limit(&failover), "failover time 9.1 of 12 s");
         assert_eq!(with_limit(&Metric::seconds(names::FAILOVER_TIME, 8.181).limit(0.0)), "failover time 8.2 s");
         for (value, limit, expected) in [(0.038, 0.001, "0.038 of 0.001 s"), (5.02, 5.0, "5.02 of 5 s")] {
-            let told = with_limit(&Metric::seconds(names::FAILOVER_TIME, value).limit(limit));
-            assert_eq!(told, format!("failover time {expected}"));
+            let text = with_limit(&Metric::seconds(names::FAILOVER_TIME, value).limit(limit));
+            assert_eq!(text, format!("failover time {expected}"));
         }
         let lost = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, 0.5, Unit::Percent);
         let lost = Metric { subject: Some(Subject::client("redis")), ..lost };

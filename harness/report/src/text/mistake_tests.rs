@@ -1,4 +1,4 @@
-//! Each mistake that `gauntlet lint` finds, as people read it, in a small shop in which there is none.
+//! Tests the message of each mistake that `gauntlet lint` finds, by breaking a small, valid deployment in one way.
 
 use super::mistake;
 use gauntlet_core::expectation::{ACCEPTED, REFERS, SERVES, STARTS};
@@ -72,16 +72,15 @@ fn a_second_shop_in_another_namespace_is_no_mistake() {
 }
 
 #[test]
-fn where_a_missing_object_is_is_told_of_objects_that_name_no_namespace() {
+fn objects_without_a_namespace_report_where_the_missing_object_is() {
     for (kind, expected) in [
         ("Deployment", "its pods need ConfigMap settings, which is "),
         ("Deployment", "its pods need ServiceAccount web, which is "),
-        ("Ingress", "it leads to Service web, which is "),
+        ("Ingress", "it routes to Service web, which is "),
         ("HorizontalPodAutoscaler", "it scales Deployment web, which is "),
     ] {
         let object = SHOP.split("---").find(|object| object.contains(&format!("kind: {kind}"))).unwrap();
-        for (metadata, place) in [("{name: web}", "in namespace shop"), ("{name: web, namespace: market}", "not there")]
-        {
+        for (metadata, place) in [("{name: web}", "in namespace shop"), ("{name: web, namespace: market}", "missing")] {
             let moved = object.replacen("{name: web, namespace: shop}", metadata, 1);
             let found = found(&SHOP.replace(object, &moved));
             let expected = format!("{expected}{place}");
@@ -91,29 +90,25 @@ fn where_a_missing_object_is_is_told_of_objects_that_name_no_namespace() {
 }
 
 #[test]
-fn each_mistake_is_told_with_what_it_breaks() {
+fn each_mistake_names_the_expectation_that_it_breaks() {
     for (from, to, expected) in [
         ("key: level", "key: size", "kubernetes.starts Deployment: its pods use the key size of ConfigMap settings"),
-        (
-            "{name: settings, namespace",
-            "{name: other, namespace",
-            "its pods need ConfigMap settings, which is not there",
-        ),
+        ("{name: settings, namespace", "{name: other, namespace", "its pods need ConfigMap settings, which is missing"),
         ("serviceAccountName: web", "serviceAccountName: shop", "its pods need ServiceAccount shop"),
         ("{selector: {app: web}", "{selector: {app: shop}", "Service: it selects no pods"),
         (
             "          image: web:1",
             "          image: web:1\n          readinessProbe: {httpGet: {port: web}}",
-            "kubernetes.starts Deployment: the readinessProbe of container web asks port web",
+            "kubernetes.starts Deployment: the readinessProbe of container web uses port web",
         ),
         (
             "  replicas: 2",
             "  replicas: 2\n  strategy: {rollingUpdate: {maxUnavailable: 100%}}",
             "kubernetes.keeps-serving Deployment: an update stops all of its pods",
         ),
-        ("targetPort: http", "targetPort: web", "no container of its pods has a port called web"),
-        ("{name: web, port: {number: 80}}", "{name: shop, port: {number: 80}}", "it leads to Service shop"),
-        ("port: {number: 80}", "port: {number: 8080}", "it leads to port 8080 of Service web, which has none"),
+        ("targetPort: http", "targetPort: web", "no container of its pods has a port named web"),
+        ("{name: web, port: {number: 80}}", "{name: shop, port: {number: 80}}", "it routes to Service shop"),
+        ("port: {number: 80}", "port: {number: 8080}", "it routes to port 8080 of Service web, which has no such port"),
         (
             "{rules: [{http: {paths: [{path: /,",
             "{ingressClassName: nginx, rules: [{http: {paths: [{path: '/api(/|$)(.*)', pathType: Prefix,",
@@ -127,11 +122,11 @@ fn each_mistake_is_told_with_what_it_breaks() {
         ("minAvailable: 1", "minAvailable: 51%", "it never lets any of its 2 pods"),
         ("minAvailable: 1", "maxUnavailable: 0", "it never lets any of its 2 pods"),
         ("{kind: Deployment, name: web}", "{kind: Deployment, name: shop}", "it scales Deployment shop"),
-        ("requests: {cpu: 100m}", "requests: {memory: 1Gi}", "it scales by the use of cpu, of which container web"),
+        ("requests: {cpu: 100m}", "requests: {memory: 1Gi}", "it scales on cpu utilization, but container web"),
         (
             "serviceAccountName: web",
             "initContainers: [{name: proxy, image: proxy, restartPolicy: Always}]",
-            "it scales by the use of cpu, of which container proxy",
+            "it scales on cpu utilization, but container proxy",
         ),
         (
             "{podSelector: {matchLabels: {app: web}}}",
@@ -159,7 +154,7 @@ fn ingress_nginx_admits_a_path_of_a_host_once() {
     let with = |second: &str| found(&format!("{SHOP}{}{second}", ingress("first", "a.example", "")));
     assert_eq!(with(&ingress("second", "b.example", "")), [""; 0]);
     assert_eq!(with(&ingress("second", "a.example", "nginx.ingress.kubernetes.io/canary: 'true'")), [""; 0]);
-    let expected = "ingress-nginx refuses a.example/, which Ingress shop/first has already";
+    let expected = "ingress-nginx refuses a.example/, which Ingress shop/first already defines";
     assert_eq!(
         with(&ingress("second", "a.example", "")),
         [format!("kubernetes.refers-to-what-exists Ingress: {expected}")]
@@ -174,12 +169,12 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
         found(&(SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &rule, 1) + service))
     };
     assert_eq!(policy(3000), [""; 0]);
-    let expected = "it admits port 80 of Service direct, and pods are reached on 3000";
+    let expected = "it allows port 80 of Service direct, but the pods' target port is 3000";
     assert_eq!(policy(80), [format!("kubernetes.refers-to-what-exists NetworkPolicy: {expected}")]);
 }
 
 #[test]
-fn containers_state_what_a_quota_counts() {
+fn containers_must_set_the_resources_that_a_quota_counts() {
     let quota = |hard: &str, more: &str| {
         let quota = format!(
             "---\n{{kind: ResourceQuota, metadata: {{name: q, namespace: shop}}, spec: {{hard: {{{hard}}}}}}}\n"
@@ -187,7 +182,7 @@ fn containers_state_what_a_quota_counts() {
         found(&format!("{SHOP}{quota}{more}"))
     };
     assert_eq!(quota("requests.cpu: 4, pods: 10, requests.storage: 1Gi", ""), [""; 0]);
-    let expected = "it counts limits.cpu, of which container web states none: its pods are refused";
+    let expected = "it restricts limits.cpu, which container web does not set: its pods are rejected";
     assert_eq!(quota("limits.cpu: 4", ""), [format!("kubernetes.starts ResourceQuota: {expected}")]);
     assert_eq!(quota("limits.cpu: 4", "---\n{kind: LimitRange, metadata: {name: l, namespace: shop}}\n"), [""; 0]);
 }
@@ -216,12 +211,12 @@ fn an_autoscaler_waits_for_no_more_cpu_than_limits_allow() {
     };
     assert_eq!(found("200m", 80), [""; 0]);
     let expected =
-        "it adds no pods: limits let them use 100 % of the CPU that they request, and it waits for more than 105 %";
+        "it adds no pods: CPU limits cap utilization at 100 % of requests, but it scales up only above 105 %";
     assert_eq!(found("100m", 95), [format!("kubernetes.autoscales HorizontalPodAutoscaler: {expected}")]);
 }
 
 #[test]
-fn pods_that_no_controller_keeps_need_what_they_refer_to() {
+fn references_of_bare_pods_and_job_templates_are_checked() {
     let pod = |map: &str| {
         format!(
             "{{containers: [{{name: a, image: a, envFrom: [{{configMapRef: {{name: {map}}}}}]}}], restartPolicy: Never}}"
@@ -240,12 +235,12 @@ fn pods_that_no_controller_keeps_need_what_they_refer_to() {
         };
         assert_eq!(found("settings"), [""; 0], "{kind}");
         let missing = found("gone");
-        assert!(missing.len() == 1 && missing[0].contains("ConfigMap gone, which is not there"), "{missing:?}");
+        assert!(missing.len() == 1 && missing[0].contains("ConfigMap gone, which is missing"), "{missing:?}");
     }
 }
 
 #[test]
-fn where_controllers_of_others_may_make_it_nothing_is_missing() {
+fn objects_that_an_operator_may_create_are_not_missing() {
     let custom = "---\n{apiVersion: example.com/v1, kind: Database, metadata: {name: db, namespace: shop}}\n";
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
     assert_eq!(found(&format!("{service}{custom}")), [""; 0]);
@@ -255,11 +250,11 @@ fn where_controllers_of_others_may_make_it_nothing_is_missing() {
 fn two_budgets_of_the_same_pods_keep_them_from_being_evicted() {
     let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, spec: {maxUnavailable: 1, selector: {}}}\n";
     let found = found(&format!("{SHOP}{budget}"));
-    assert!(matches!(&found[..], [one] if one.contains("it selects pods of web as web does")), "{found:?}");
+    assert!(matches!(&found[..], [one] if one.contains("it and web both select pods of web")), "{found:?}");
 }
 
 #[test]
-fn a_program_that_may_create_pods_has_what_is_missing() {
+fn pods_are_not_missing_if_a_role_may_create_them() {
     let role = "---\n{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: r, namespace: shop}, rules: [{resources: [pods], verbs: [VERB]}]}\n";
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
     for (verb, mistakes) in [("create", 0), ("get", 1)] {
@@ -282,11 +277,14 @@ fn a_schedule_without_a_day_never_runs() {
         found(&format!("{SHOP}---\n{{kind: CronJob, metadata: {{name: j, namespace: shop}}, spec: {spec}}}\n"))
     };
     assert_eq!(job("0 0 29 2 *"), [""; 0]);
-    assert_eq!(job("0 0 30 2 *"), ["kubernetes.starts CronJob: it never runs: no day is ever 0 0 30 2 *"]);
+    assert_eq!(
+        job("0 0 30 2 *"),
+        ["kubernetes.starts CronJob: it never runs: no date matches the schedule 0 0 30 2 *"]
+    );
 }
 
 #[test]
-fn a_webhook_asks_a_service_that_is_there() {
+fn a_webhook_needs_an_existing_service() {
     let webhook = |service: &str| {
         let asked = format!("{{clientConfig: {{service: {{namespace: shop, {service}}}}}}}");
         found(&format!(
@@ -295,8 +293,8 @@ fn a_webhook_asks_a_service_that_is_there() {
     };
     assert_eq!(webhook("name: web, port: 80"), [""; 0]);
     for (service, expected) in [
-        ("name: hook", "it asks Service shop/hook, which is not there"),
-        ("name: web", "it asks port 443 of Service shop/web, which has none"),
+        ("name: hook", "it calls Service shop/hook, which is missing"),
+        ("name: web", "it calls port 443 of Service shop/web, which has no such port"),
     ] {
         let expected = format!("kubernetes.refers-to-what-exists ValidatingWebhookConfiguration: {expected}");
         assert_eq!(webhook(service), [expected]);
@@ -314,12 +312,12 @@ fn pods_want_no_more_than_quotas_and_limit_ranges_allow() {
     assert_eq!(with("ResourceQuota", allowed), [""; 0]);
     assert_eq!(with("LimitRange", "{limits: [{type: Container, max: {memory: 1Gi}}]}"), [""; 0]);
     for (kind, spec, expected) in [
-        ("ResourceQuota", "{hard: {pods: '1'}}", "it allows 1 of pods, and its pods want 2"),
-        ("ResourceQuota", "{hard: {requests.cpu: 150m}}", "it allows 150m of requests.cpu, and its pods want 0.20"),
+        ("ResourceQuota", "{hard: {pods: '1'}}", "it limits pods to 1, but its pods need 2"),
+        ("ResourceQuota", "{hard: {requests.cpu: 150m}}", "it limits requests.cpu to 150m, but its pods need 0.20"),
         (
             "LimitRange",
             "{limits: [{type: Container, max: {memory: 100Mi}}]}",
-            "it allows 100Mi of memory, and container web has a limit of 1Gi",
+            "it limits memory to 100Mi, but container web has a limit of 1Gi",
         ),
     ] {
         assert_eq!(with(kind, spec), [format!("kubernetes.starts {kind}: {expected}")]);
@@ -335,7 +333,7 @@ fn a_budget_leaves_a_store_its_quorum() {
         found(&shop.replacen("minAvailable: 1", &format!("minAvailable: {least}"), 1))
     };
     assert_eq!(etcd(2), [""; 0]);
-    let expected = "it lets 2 of 3 pods of web go, and most of 3 members of etcd must agree";
+    let expected = "it allows evicting 2 of 3 pods of web, but a majority of 3 members of etcd must agree";
     assert_eq!(etcd(1), [format!("kubernetes.keeps-serving PodDisruptionBudget: {expected}")]);
 }
 
@@ -348,12 +346,12 @@ fn a_binding_needs_the_role_of_its_namespace() {
     assert_eq!(binding("ClusterRole"), [""; 0]);
     assert_eq!(
         binding("Role"),
-        ["kubernetes.refers-to-what-exists RoleBinding: it binds Role reader, which is not there"]
+        ["kubernetes.refers-to-what-exists RoleBinding: it binds Role reader, which is missing"]
     );
 }
 
 #[test]
-fn a_route_makes_nothing_that_is_missing() {
+fn a_route_does_not_suppress_missing_objects() {
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
     let route =
         "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: r, namespace: shop}}\n";
@@ -361,7 +359,7 @@ fn a_route_makes_nothing_that_is_missing() {
 }
 
 #[test]
-fn what_clusters_have_or_make_is_not_missing() {
+fn built_in_and_generated_objects_are_not_missing() {
     let metrics = "---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -482,8 +480,8 @@ spec:
     for (service, url, expected) in [
         ("db", "db-0.db:1", None),
         ("db-headless", "db:1", None),
-        ("db-headless", "db-0.db:1", Some("db-0.db is known only with Service db-headless, which is not there")),
-        ("db-headless", "db-0.db-headless:1", Some("db-0.db-headless is known only with Service db-headless")),
+        ("db-headless", "db-0.db:1", Some("db-0.db resolves only through Service db-headless, which is missing")),
+        ("db-headless", "db-0.db-headless:1", Some("db-0.db-headless resolves only through Service db-headless")),
     ] {
         let found = found(&format!("{SHOP}{}", set(service, url)));
         assert_eq!(found.len(), usize::from(expected.is_some()), "{service} {url}: {found:?}");
@@ -506,12 +504,12 @@ spec: {{rules: [{{backendRefs: [{{{to}}}]}}]}}
     let refers = |message: &str| [format!("{} HTTPRoute: {message}", REFERS.id)];
     assert_eq!(route("name: web, port: 80"), [""; 0]);
     assert_eq!(route("kind: Bucket, name: pictures"), [""; 0]);
-    assert_eq!(route("name: shop, port: 80"), refers("it leads to Service shop, which is not there"));
-    assert_eq!(route("name: web, port: 81"), refers("it leads to port 81 of Service web, which has none"));
+    assert_eq!(route("name: shop, port: 80"), refers("it routes to Service shop, which is missing"));
+    assert_eq!(route("name: web, port: 81"), refers("it routes to port 81 of Service web, which has no such port"));
 }
 
 #[test]
-fn what_a_cluster_would_refuse_or_fight_over_is_told() {
+fn invalid_and_conflicting_objects_are_reported() {
     let scaler = "---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -526,9 +524,9 @@ type: kubernetes.io/service-account-token
 ";
     let bare = SHOP.replace("spec: {selector: {app: web}, ports", "spec: {ports");
     for (text, expected) in [
-        (SHOP.replace("image: web:1", "image: 'web:'"), "no image can have the name \"web:\""),
-        (format!("{SHOP}{scaler}"), "web scales web, too, and each undoes what the other does"),
-        (format!("{SHOP}{secret}"), "it is for ServiceAccount wbe, which is not there"),
+        (SHOP.replace("image: web:1", "image: 'web:'"), "invalid image name \"web:\""),
+        (format!("{SHOP}{scaler}"), "web also scales web, so the two autoscalers conflict"),
+        (format!("{SHOP}{secret}"), "it is a token for ServiceAccount wbe, which is missing"),
         (bare.clone(), "which has neither a selector nor endpoints"),
     ] {
         let found = found(&text);
@@ -558,7 +556,7 @@ fn scaled_by_keda(spec: &str) -> String {
 }
 
 #[test]
-fn a_scaled_object_is_held_to_what_an_autoscaler_is() {
+fn a_scaled_object_is_checked_like_an_autoscaler() {
     let use_of = |resource: &str| {
         format!(
             "minReplicaCount: 2, triggers: [{{type: {resource}, metricType: Utilization, metadata: {{value: '95'}}}}]"
@@ -570,9 +568,9 @@ fn a_scaled_object_is_held_to_what_an_autoscaler_is() {
         ("minReplicaCount: 0, idleReplicaCount: 0", None),
         (rollout, None),
         (use_of("cpu").as_str(), None),
-        (use_of("memory").as_str(), Some("it scales by the use of memory, of which container web requests none")),
-        ("scaleTargetRef: {name: shop}", Some("it scales Deployment shop, which is not there")),
-        ("scaleTargetRef: {kind: StatefulSet, name: web}", Some("it scales StatefulSet web, which is not there")),
+        (use_of("memory").as_str(), Some("it scales on memory utilization, but container web has no memory request")),
+        ("scaleTargetRef: {name: shop}", Some("it scales Deployment shop, which is missing")),
+        ("scaleTargetRef: {kind: StatefulSet, name: web}", Some("it scales StatefulSet web, which is missing")),
         ("minReplicaCount: 5, maxReplicaCount: 3", Some("minReplicaCount 5 is above maxReplicaCount 3")),
         ("minReplicaCount: 101", Some("minReplicaCount 101 is above maxReplicaCount 100")),
         ("minReplicaCount: 2, idleReplicaCount: 2", Some("idleReplicaCount 2 is not below minReplicaCount 2")),
@@ -598,13 +596,13 @@ fn keda_adds_pods_for_other_triggers_than_the_use_of_cpu() {
 }
 
 #[test]
-fn a_workload_has_one_autoscaler_whoever_it_is_of() {
+fn a_workload_has_one_autoscaler_of_any_kind() {
     let second = scaled_object("second", "minReplicaCount: 2");
     let both = |first: &str| found(&format!("{first}{second}"));
     for (first, kind) in
         [(SHOP, "HorizontalPodAutoscaler"), (scaled_by_keda("minReplicaCount: 2").as_str(), "ScaledObject")]
     {
-        let expected = format!("{kind} web scales web, too, and each undoes what the other does");
+        let expected = format!("{kind} web also scales web, so the two autoscalers conflict");
         assert_eq!(both(first), [format!("kubernetes.autoscales ScaledObject: {expected}")]);
     }
     let successor =
@@ -629,7 +627,7 @@ fn budgets_are_compared_with_the_pods_that_keda_leaves() {
 }
 
 #[test]
-fn triggers_need_the_authentication_that_stands_beside_others() {
+fn a_trigger_authentication_is_missing_only_if_others_are_defined() {
     let shop = scaled_by_keda("minReplicaCount: 2, triggers: [{type: kafka, authenticationRef: {name: kafka}}]");
     let with = |name: &str| {
         let metadata = format!("{{name: {name}, namespace: shop}}");
@@ -639,7 +637,7 @@ fn triggers_need_the_authentication_that_stands_beside_others() {
     };
     assert_eq!(found(&shop), [""; 0]);
     assert_eq!(with("kafka"), [""; 0]);
-    let expected = "its triggers need TriggerAuthentication kafka, which is not there";
+    let expected = "its triggers need TriggerAuthentication kafka, which is missing";
     assert_eq!(with("kafak"), [format!("{} ScaledObject: {expected}", REFERS.id)]);
 }
 
@@ -653,7 +651,7 @@ fn an_init_container_waits_for_a_service_that_is_there() {
         found(&SHOP.replacen("serviceAccountName: web", &first, 1))
     };
     assert_eq!(waiting("web"), [""; 0]);
-    let expected = "its init container wait waits for Service db, which is not there";
+    let expected = "its init container wait waits for Service db, which is missing";
     assert_eq!(waiting("db"), [format!("{} Deployment: {expected}", STARTS.id)]);
 }
 
@@ -673,7 +671,7 @@ fn a_hook_ends_before_its_pod_is_killed() {
     };
     assert_eq!(sleeping(15, ""), [""; 0]);
     assert_eq!(sleeping(45, "\n      terminationGracePeriodSeconds: 60"), [""; 0]);
-    let expected = "the preStop hook of container web sleeps for 45 s, and its pods are killed after 30 s";
+    let expected = "the preStop hook of container web sleeps for 45 s, but its pods are killed after 30 s";
     assert_eq!(sleeping(45, ""), [format!("{} Deployment: {expected}", SERVES.id)]);
 }
 
@@ -733,13 +731,13 @@ fn a_budget_counts_replicas_where_all_of_its_pods_have_some() {
 }
 
 #[test]
-fn a_backend_may_stand_in_an_annotation() {
+fn a_backend_may_be_defined_in_an_annotation() {
     let backend = "{name: ssl-redirect, port: {name: use-annotation}}";
     assert_eq!(found(&SHOP.replacen("{name: web, port: {number: 80}}", backend, 1)), [""; 0]);
 }
 
 #[test]
-fn a_hook_asks_a_port_that_its_container_has() {
+fn a_hook_needs_a_port_of_its_container() {
     let hook = |kind: &str, port: &str| {
         let hook = format!("image: web:1\n          lifecycle: {{{kind}: {{httpGet: {{port: {port}}}}}}}");
         found(&SHOP.replacen("image: web:1", &hook, 1))
@@ -747,7 +745,7 @@ fn a_hook_asks_a_port_that_its_container_has() {
     assert_eq!(hook("preStop", "http"), [""; 0]);
     assert_eq!(hook("preStop", "3000"), [""; 0]);
     for (kind, breaks) in [("preStop", REFERS.id), ("postStart", STARTS.id)] {
-        let expected = format!("the {kind} hook of container web asks port web, which it does not have");
+        let expected = format!("the {kind} hook of container web uses port web, which the container does not expose");
         assert_eq!(hook(kind, "web"), [format!("{breaks} Deployment: {expected}")]);
     }
 }
@@ -761,7 +759,7 @@ fn an_init_container_waits_for_a_port_that_its_service_has() {
         found(&shop.replacen("serviceAccountName: web", &first, 1))
     };
     assert_eq!(waiting(80, SHOP), [""; 0]);
-    let expected = "its init container wait waits for port 3000 of Service web, which has none";
+    let expected = "its init container wait waits for port 3000 of Service web, which has no such port";
     assert_eq!(waiting(3000, SHOP), [format!("{} Deployment: {expected}", STARTS.id)]);
     let headless =
         SHOP.replacen("spec: {selector: {app: web}, ports", "spec: {clusterIP: None, selector: {app: web}, ports", 1);
@@ -775,10 +773,7 @@ fn a_cron_trigger_has_a_time_zone_that_exists() {
         ("UTC", None),
         ("Local", None),
         ("Mars/Olympus_Mons", None),
-        (
-            "Europe/Berln",
-            Some("its cron trigger is in the unknown time zone Europe/Berln: did you mean Europe/Berlin?"),
-        ),
+        ("Europe/Berln", Some("its cron trigger uses the unknown time zone Europe/Berln: did you mean Europe/Berlin?")),
     ] {
         let trigger = format!("minReplicaCount: 2, triggers: [{{type: cron, metadata: {{timezone: {zone}}}}}]");
         let expected = expected.map(|message| format!("kubernetes.autoscales ScaledObject: {message}"));

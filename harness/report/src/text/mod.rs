@@ -1,20 +1,20 @@
-//! The sentences of all reports. Results, verdicts and metrics are data with ids; what people read of them is written here
-//! and nowhere else, and nothing reads it back.
+//! The text of all reports. Results, verdicts and metrics are data with ids. They are formatted here and nowhere else,
+//! and the text is never parsed.
 //!
-//! - [`check`]: titles of checks, and what they saw
-//! - [`summary`]: what is broken, in one sentence
-//! - [`verdict`]: why a scenario has its verdict; controls
-//! - [`proof`]: what shows that a fault took effect, and that it is healed
-//! - [`anomaly`]: what client histories hold that must not be, and what they lack
+//! - [`check`]: titles and findings of checks
+//! - [`summary`]: one-sentence summaries of broken checks
+//! - [`verdict`]: reasons for a scenario's verdict; controls
+//! - [`proof`]: proofs that a fault took effect and was healed
+//! - [`anomaly`]: anomalies in client histories
 //! - [`metric`]: names of metrics
 //! - [`matrix`]: cells of the network matrix
-//! - [`mistake`]: what is wrong with manifests
-//! - [`backup`]: what backups left, and what restores brought back
-//! - [`ingress`]: what an Ingress does other than it says
-//! - [`not_observed`]: why nothing can be said
-//! - [`promise`]: what was said of promises, and why nothing was
+//! - [`mistake`]: mistakes in manifests
+//! - [`backup`]: backup files and restored data
+//! - [`ingress`]: differences between an Ingress and its observed behaviour
+//! - [`not_observed`]: why a check could not be judged
+//! - [`promise`]: results of promises, and why some were not judged
 //! - [`startup`]: why a workload does not start
-//! - [`volume`]: what a volume does other than promised
+//! - [`volume`]: volumes that do not behave as promised
 //! - [`words`]: numbers and times
 
 pub mod anomaly;

@@ -1,4 +1,4 @@
-//! Why a check has seen too little to say anything.
+//! Reasons why a check observed too little to reach an outcome.
 
 use super::check::lasting;
 use super::words::{list, milliseconds, seconds};
@@ -6,53 +6,59 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort};
 use std::collections::BTreeSet;
 
-/// In one sentence.
+/// Formats the reason as one sentence.
 pub fn not_observed(reason: &NotObserved) -> String {
     let text = match reason {
         NotObserved::NoReadyPod => "none of its pods is ready",
         NotObserved::PodsNotWatched => "its pods were not watched",
         NotObserved::NoSuchService => "the manifests have no such Service",
-        NotObserved::NoMemberAnswered => "no other node answered what it sees",
-        NotObserved::BusyMachine { every_us, told_us } => {
-            let (every, told) = (milliseconds(*every_us), milliseconds(*told_us));
-            return format!("the machine was too busy to tell: its client asked every {every} and not every {told}");
+        NotObserved::NoMemberAnswered => "no other node reported its view of the cluster",
+        NotObserved::BusyMachine { every_us, intended_us } => {
+            let (every, intended) = (milliseconds(*every_us), milliseconds(*intended_us));
+            return format!(
+                "the machine was too busy for a verdict: the client sent a request every {every} instead of every {intended}"
+            );
         }
         NotObserved::BusyProcessors { pods, waited_percent, stolen_percent, runnable, processors } => {
             return format!(
                 "the machine was too busy for {} to answer probes in time: tasks waited for a processor {waited_percent} % of the \
-                 time, {runnable} at once for {processors}, and its host took {stolen_percent} %; {RELIEF}",
+                 time, {runnable} were runnable on {processors}, and CPU steal was {stolen_percent} %; {RELIEF}",
                 list(pods)
             );
         }
         NotObserved::DisksLostLittle { lost_us, allowed_us } => {
             let (lost, allowed) = (milliseconds(*lost_us), milliseconds(*allowed_us));
-            return format!("the disks lost the last {lost} of what was not synced, and this store may lose {allowed}");
+            return format!("the disks lost the last {lost} of unsynced writes, and this store may lose {allowed}");
         }
-        NotObserved::PodsStillNeeded => "its metrics ask for these pods without the load",
+        NotObserved::PodsStillNeeded => "its metrics require these pods even without the load",
         NotObserved::SlowScaleDown { us } => {
             let takes = seconds(*us);
-            return format!("it may take {takes} by `spec.behavior.scaleDown`, which is longer than a test waits");
+            return format!("`spec.behavior.scaleDown` lets it take {takes}, which is longer than a test waits");
         }
         NotObserved::SlowScaleUp { after_us, pods, most } => {
             let after = seconds(*after_us);
-            return format!("its autoscaler takes longer than a test to add all: {pods} of {most} pods after {after}");
+            return format!(
+                "its autoscaler scales up more slowly than a test waits: {pods} of {most} pods after {after}"
+            );
         }
         NotObserved::NoPodAdded { after_us } => {
             return format!("no pod was added within {} under load, so that none could be removed", seconds(*after_us));
         }
         NotObserved::JobRuns { job, us } => return format!("job {job} had not ended after {}", lasting(*us)),
         NotObserved::JobWithStandIn { job } => {
-            return format!("the job {job} still runs, and a stand-in has a part in it: the real program may end it");
+            return format!(
+                "the job {job} is still running and involves a stand-in: it may finish with the real program"
+            );
         }
         NotObserved::UndeclaredPorts { ports } => return undeclared(ports),
-        NotObserved::NoClaim => "there is no claim",
-        NotObserved::OneNode => "it takes two nodes, and there is one",
+        NotObserved::NoClaim => "there is no PersistentVolumeClaim",
+        NotObserved::OneNode => "two nodes are needed, but there is only one",
         NotObserved::OwnerRefused { message } => {
             return format!("a pod that may mount the volume is refused, too: {message}");
         }
         NotObserved::NoPolicyEngine { policy } => {
             return format!(
-                "this cluster has no policy engine that keeps {policy}: only its text can be compared, by deployment.conformance"
+                "this cluster has no policy engine that enforces {policy}: only its text can be compared, by deployment.conformance"
             );
         }
         NotObserved::NoNodeToDrain => "no node that may be drained runs pods of the deployment",
@@ -61,12 +67,12 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::ConfigurationInUse { workload } => {
             return format!("only {workload} itself could tell which configuration it uses");
         }
-        NotObserved::NothingToChange => "nothing was there before that could have changed",
-        NotObserved::NoEndpoint => "the contract names no endpoint of it",
-        NotObserved::OneReadyPod => "its Service has one ready pod, to which every client comes",
+        NotObserved::NothingToChange => "nothing existed before that could have changed",
+        NotObserved::NoEndpoint => "the contract names no endpoint for it",
+        NotObserved::OneReadyPod => "its Service has only one ready pod, which serves every client",
         NotObserved::SlowRequests { sent, within_us, per_second } => {
             return format!(
-                "none of {sent} requests within {} was refused: they were sent too slowly to exceed {per_second} each second",
+                "none of {sent} requests within {} was refused: they were sent too slowly to exceed {per_second} per second",
                 milliseconds(*within_us)
             );
         }
@@ -85,27 +91,29 @@ pub fn not_observed(reason: &NotObserved) -> String {
         }
         NotObserved::ForeignAuthority { secret } => {
             return format!(
-                "the certificate in Secret {secret} was not signed by this run, which cannot make one like it that has expired"
+                "the certificate in Secret {secret} was not signed by this run, so an expired equivalent cannot be issued"
             );
         }
-        NotObserved::SymptomBefore { state } => return format!("it shows without its cause: {state}"),
+        NotObserved::SymptomBefore { state } => return format!("the symptom appears without its cause: {state}"),
         NotObserved::SharedProcesses { pod } => {
-            return format!("the containers of {pod} see the processes of others, so none can be told apart");
+            return format!(
+                "the containers of {pod} share a process namespace, so their processes cannot be distinguished"
+            );
         }
-        NotObserved::HiddenContainers { errors } if errors.is_empty() => "nothing was seen of its containers",
+        NotObserved::HiddenContainers { errors } if errors.is_empty() => "its containers were not observed",
         NotObserved::HiddenContainers { errors } => {
-            let errors = errors.iter().map(|(container, why)| format!("{container} cannot be looked at: {why}"));
+            let errors = errors.iter().map(|(container, why)| format!("{container} cannot be inspected: {why}"));
             return errors.collect::<Vec<String>>().join("; ");
         }
         NotObserved::UnknownCause => {
-            "its cause does not follow from its expression; name series under which it fires in the contract, such as \
+            "its cause cannot be derived from its expression; name series under which it fires in the contract, such as \
              `firesWhen: ['redis_up{job=\"redis\"} 0']`"
         }
         NotObserved::NoSeries { alert } => {
-            return format!("no target has a metric of the alert {alert}, so it is off whatever happens");
+            return format!("no target exports a metric of the alert {alert}, so it can never fire");
         }
         NotObserved::MetricOfStandIn { metric } => {
-            return format!("a stand-in that only answers runs in place of the program that has {metric}");
+            return format!("a stand-in without metrics runs in place of the program that exports {metric}");
         }
         NotObserved::UnknownReplicas { addresses } => {
             return format!("no pod has the address of the replicas at {}", list(addresses));
@@ -116,22 +124,22 @@ pub fn not_observed(reason: &NotObserved) -> String {
     text.to_owned()
 }
 
-/// Why what was `seen` says nothing of the deployment.
+/// Explains that the finding `seen` is inconclusive because the machine was overloaded.
 pub fn overloaded(seen: &str, runnable: u32, processors: u32) -> String {
     format!(
-        "the machine was too busy to tell, with {runnable} tasks at once for {processors} processors: {seen}; {RELIEF}"
+        "the machine was too busy for a verdict, with {runnable} runnable tasks on {processors} processors: {seen}; {RELIEF}"
     )
 }
 
-/// What to do about a machine that is too busy.
-const RELIEF: &str = "run fewer things beside it, such as with a lower --parallel, or give it more processors";
+/// Advice for an overloaded machine.
+const RELIEF: &str = "reduce its load, e.g. with a lower --parallel, or give it more processors";
 
-/// One port with who leads there, or all that probes ask.
+/// Describes a single undeclared port with the Service or probe that uses it, or summarizes several.
 fn undeclared(ports: &[UndeclaredPort]) -> String {
     if let [UndeclaredPort { workload, port, named_by, .. }] = ports {
         let leads = match named_by {
             NamedBy::Service { name, .. } => format!("Service {name} sends to port {port}"),
-            NamedBy::Probe => format!("a probe of {workload} asks port {port}"),
+            NamedBy::Probe => format!("a probe of {workload} uses port {port}"),
         };
         return format!(
             "{leads}, which no container of {workload} declares: a stand-in answers there, and the program may not"
@@ -145,7 +153,7 @@ fn undeclared(ports: &[UndeclaredPort]) -> String {
         names.truncate(2);
         names.push(format!("{others} others"));
     }
-    format!("probes of {} ask ports that no container declares; stand-ins answer there", list(&names))
+    format!("probes of {} use ports that no container declares; stand-ins answer there", list(&names))
 }
 
 #[cfg(test)]
@@ -153,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_probes_of_undeclared_ports_are_told_in_one_sentence() {
+    fn probes_of_undeclared_ports_are_reported_in_one_sentence() {
         let port = |workload: &str, port: u16, named_by: NamedBy| {
             let (namespace, workload) = ("shop".to_owned(), workload.to_owned());
             UndeclaredPort { namespace, workload, port, named_by }
@@ -165,25 +173,25 @@ mod tests {
                 vec![port("web", 8081, service)],
                 "Service front sends to port 8081, which no container of web declares: a stand-in answers there",
             ),
-            (vec![probe("a", 1)], "a probe of a asks port 1, which no container of a declares"),
-            (vec![probe("a", 1), probe("a", 2)], "probes of a ask ports that no container declares"),
-            (vec![probe("b", 1), probe("a", 1)], "probes of a and b ask"),
-            (vec![probe("a", 1), probe("b", 1), probe("c", 1)], "probes of a, b and c ask"),
-            (["a", "b", "c", "d"].map(|name| probe(name, 1)).to_vec(), "probes of a, b and 2 others ask"),
+            (vec![probe("a", 1)], "a probe of a uses port 1, which no container of a declares"),
+            (vec![probe("a", 1), probe("a", 2)], "probes of a use ports that no container declares"),
+            (vec![probe("b", 1), probe("a", 1)], "probes of a and b use"),
+            (vec![probe("a", 1), probe("b", 1), probe("c", 1)], "probes of a, b and c use"),
+            (["a", "b", "c", "d"].map(|name| probe(name, 1)).to_vec(), "probes of a, b and 2 others use"),
         ] {
-            let told = not_observed(&NotObserved::UndeclaredPorts { ports });
-            assert!(told.starts_with(expected), "{told}: {expected}");
+            let text = not_observed(&NotObserved::UndeclaredPorts { ports });
+            assert!(text.starts_with(expected), "{text}: {expected}");
         }
     }
 
     #[test]
-    fn what_a_request_could_not_show_is_told_with_what_it_came_to() {
+    fn inconclusive_requests_are_reported_with_their_result() {
         let ended = NotObserved::ConnectionEnded { url: "http://a/ws".to_owned(), message: "closed".to_owned() };
         for (reason, expected) in [
-            (NotObserved::OneReadyPod, "its Service has one ready pod, to which every client comes"),
+            (NotObserved::OneReadyPod, "its Service has only one ready pod, which serves every client"),
             (
                 NotObserved::SlowRequests { sent: 600, within_us: 9_000_000, per_second: 50 },
-                "none of 600 requests within 9000 ms was refused: they were sent too slowly to exceed 50 each second",
+                "none of 600 requests within 9000 ms was refused: they were sent too slowly to exceed 50 per second",
             ),
             (ended, "http://a/ws: closed, and nginx would have waited"),
         ] {
@@ -192,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_that_still_runs_is_told_with_its_time() {
+    fn a_running_job_is_reported_with_its_duration() {
         let runs = NotObserved::JobRuns { job: "loop".to_owned(), us: 192_000_000 };
         assert_eq!(not_observed(&runs), "job loop had not ended after 3m12s");
     }

@@ -1,4 +1,4 @@
-//! What a run says of promises, in words.
+//! Text for the results of promises in a run.
 
 use super::check::detail;
 use super::verdict::skipped;
@@ -8,10 +8,10 @@ use gauntlet_core::event::RunHeader;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Said of what is set as promised, where the program that has to keep it did not run.
+/// Label of a promise whose settings are as promised, but whose enforcing program did not run.
 pub const CONFIGURED: &str = "configured, not proven";
 
-/// What became of a promise.
+/// The label of a promise's result.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
     match result {
         PromiseResult::Held => "held",
@@ -24,7 +24,7 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
     }
 }
 
-/// What a check of a run with this header came to.
+/// The label of a check's outcome in the run with this header.
 pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'static str {
     let absent_program = header.and_then(|header| header.absent_program(result));
     match result.outcome {
@@ -33,12 +33,12 @@ pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'stat
     }
 }
 
-/// Why it is neither held nor broken, and where it is broken. Nothing of a promise that held.
+/// Explains a result: why the promise is neither held nor broken, or where it is broken. `None` if it held.
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Held => None,
         PromiseResult::HeldInPart { open } => Some(format!("what was judged held; open: {}", detail(open))),
-        PromiseResult::Configured { program } => Some(format!("{program} has to keep it, and did not run")),
+        PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Accepted { failure, reason } => Some(format!("{reason}; seen: {}", detail(failure))),
         PromiseResult::NotJudged(reason) => Some(reason_of(reason)),
@@ -60,8 +60,8 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
         NotJudged::Open { check } => detail(check),
         NotJudged::Unconfirmed => "no person has confirmed it".to_owned(),
         NotJudged::Ended { scenarios } => format!("the run ended before {}", names(scenarios)),
-        NotJudged::NothingFound { scenarios } => format!("{} found nothing of it to check", names(scenarios)),
-        NotJudged::NotLookedAt => "no scenario of this run looked at it".to_owned(),
+        NotJudged::NothingFound { scenarios } => format!("{} found nothing to check for it", names(scenarios)),
+        NotJudged::NotLookedAt => "no scenario of this run checked it".to_owned(),
     }
 }
 
@@ -69,7 +69,7 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
     list(&scenarios.iter().map(|name| (*name).to_owned()).collect::<Vec<String>>())
 }
 
-/// How many promises were judged. Nothing where there is none.
+/// States how many promises were judged. `None` if there are no promises.
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
@@ -78,7 +78,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{configured}"))
 }
 
-/// The same with the others by their reasons: a line for logs, which has the shortest reasons first.
+/// The [`headline`] plus the unjudged promises grouped by reason, smallest group first, as one line for logs.
 pub fn summary(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let mut reasons: BTreeMap<&'static str, Vec<&str>> = BTreeMap::new();
     for promise in promises {
@@ -92,7 +92,7 @@ pub fn summary(promises: &[JudgedPromise<'_>]) -> Option<String> {
     Some(std::iter::once(headline(promises)?).chain(reasons).collect::<Vec<String>>().join("; "))
 }
 
-/// A reason that several promises share.
+/// A short form of the reason, by which promises are grouped.
 fn short(reason: &NotJudged<'_>) -> &'static str {
     match reason {
         NotJudged::NoEntry => "without an entry",

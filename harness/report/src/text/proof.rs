@@ -1,11 +1,11 @@
-//! What shows that a fault took effect, that it is healed, or that all was well without it.
+//! Text for proofs that a fault took effect, that it was healed, or that the control was clean.
 
 use super::words::{count, is, list, milliseconds, plural, seconds};
 use gauntlet_core::matrix::Seen;
 use gauntlet_core::proof::{Connections, NodeContainers};
 use gauntlet_core::{Observed, Proof};
 
-/// What was observed, or why nothing was.
+/// Describes the observation, or why there is none.
 pub fn proof(proof: &Proof) -> String {
     match proof {
         Proof::Shown(shown) => observed(shown),
@@ -13,11 +13,11 @@ pub fn proof(proof: &Proof) -> String {
     }
 }
 
-/// What a proof consists of.
+/// Describes the observation behind a proof.
 pub fn observed(observed: &Observed) -> String {
     match observed {
         Observed::ContainerKilled { container, is_successor_paused } => {
-            let successor = if *is_successor_paused { ", and the container in its place is paused" } else { "" };
+            let successor = if *is_successor_paused { ", and its replacement is paused" } else { "" };
             format!("{container} ended with exit code 137 (SIGKILL){successor}")
         }
         Observed::ContainerRuns { container, restarts } => format!("{container} runs again (restart {restarts})"),
@@ -61,28 +61,30 @@ pub fn observed(observed: &Observed) -> String {
             format!("new pods of {} have taken over", plural(*deployments, "Deployment"))
         }
         Observed::ReleaseGone => "no pod of the release is left".to_owned(),
-        Observed::ImagesRestored => "all Deployments run the images from before".to_owned(),
+        Observed::ImagesRestored => "all Deployments run the previous images".to_owned(),
         Observed::MigrationKilled { pod } => format!("{pod} was killed in the middle of a step"),
-        Observed::StepFailed => "a step failed, which a check of its own judges".to_owned(),
-        Observed::FieldsChanged => "the object has other values".to_owned(),
-        Observed::FieldsRestored => "the object has its values again".to_owned(),
+        Observed::StepFailed => "a step failed, which a separate check judges".to_owned(),
+        Observed::FieldsChanged => "the object's fields have changed".to_owned(),
+        Observed::FieldsRestored => "the object's fields are restored".to_owned(),
         Observed::ClaimsGone { claims } => {
             format!("no pod runs and {} {} gone", plural(*claims, "claim"), is(*claims as u64))
         }
         Observed::NewVolumes { pods: running } => format!("new volumes are bound for {}", pods(*running)),
         Observed::VolumeFull { fits, needed, message } => {
             format!(
-                "writes to the volume end after {} bytes ({message}); the backup took {}",
+                "writes to the volume fail after {} bytes ({message}); the backup took {}",
                 count(*fits),
                 count(*needed)
             )
         }
         Observed::SmallVolumesGone => "the pods with the small volumes are gone".to_owned(),
         Observed::FileTruncated { file, size, of } => format!("{file} has {} of {} bytes", count(*size), count(*of)),
-        Observed::FileCorrupted { file, size } => format!("{file} has other content in its {} bytes", count(*size)),
+        Observed::FileCorrupted { file, size } => {
+            format!("{file} has different content at the same size of {} bytes", count(*size))
+        }
         Observed::FileRestored { file, size } => format!("{file} has its {} bytes again", count(*size)),
-        Observed::StoreEmpty => "nothing of what was there can be read".to_owned(),
-        Observed::StoreTakesData => "the store takes writes".to_owned(),
+        Observed::StoreEmpty => "none of the previous data can be read".to_owned(),
+        Observed::StoreTakesData => "the store accepts writes".to_owned(),
         Observed::NothingToHeal => "the new pods stay, so there is nothing to heal".to_owned(),
         Observed::NoClients => "the deployment has nothing that clients could use: only pods are watched".to_owned(),
         Observed::AutoscalersActive { autoscalers } => format!("metrics are available to {}", list(autoscalers)),
@@ -98,7 +100,7 @@ fn pods(replicas: i32) -> String {
     plural(usize::try_from(replicas).unwrap_or(0), "pod")
 }
 
-/// As the subject of a sentence.
+/// Describes the connections as the subject of a sentence.
 fn tried(connections: &Connections) -> String {
     let Connections { paths, from, to, port } = connections;
     match paths {
@@ -130,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_is_told_with_its_numbers() {
+    fn a_proof_includes_its_numbers() {
         let connections = |paths| Connections { paths, from: "a/x".into(), to: "a/y".into(), port: 80 };
         let canary = |seen: &[Seen], has_policy| Observed::Canary {
             pod: "x".into(),

@@ -3,28 +3,28 @@
 use super::words::{list, plural, seconds};
 use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
 
-/// What a person can try where a program may have given up before its pod was admitted.
+/// Hint for a program that may have given up before NetworkPolicies admitted its pod.
 pub const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; run it with \
                              --ideal to see whether that was the cause";
 
-/// The same where something else was late for the pod.
+/// Like [`TOO_EARLY`], for a pod that was delayed by an image pull or a stale DNS answer.
 pub fn late(delays: &[Delay]) -> String {
-    let told = delays.iter().map(|Delay { kind, of, us }| match kind {
+    let causes = delays.iter().map(|Delay { kind, of, us }| match kind {
         DelayKind::ImagePull => format!("it waited {} for the image {of}", seconds(*us)),
         DelayKind::DnsCache => {
-            format!("DNS gave it an answer for {of} that was {} old and no longer right", seconds(*us))
+            format!("DNS gave it a stale answer for {of} that was {} old", seconds(*us))
         }
     });
-    match told.collect::<Vec<String>>() {
-        told if told.is_empty() => String::new(),
-        told => format!(
+    match causes.collect::<Vec<String>>() {
+        causes if causes.is_empty() => String::new(),
+        causes => format!(
             "\nhint: {}, as on real clusters; run it with --ideal to see whether that was the cause",
-            list(&told)
+            list(&causes)
         ),
     }
 }
 
-/// In one sentence: what is wrong, and the last line that its program wrote.
+/// One sentence with the cause and the program's last log line.
 pub fn summary(workload: &str, cause: &StartupCause, log: &[String]) -> String {
     let why = match cause {
         StartupCause::NotReady { after_us, message } => {
@@ -36,7 +36,7 @@ pub fn summary(workload: &str, cause: &StartupCause, log: &[String]) -> String {
     with_log(format!("{workload} does not start: {why}"), log)
 }
 
-/// The same of a job, which is to end and not to become ready.
+/// Like [`summary`], for a job, which must complete rather than become ready.
 pub fn summary_of_job(job: &str, cause: &StartupCause, log: &[String]) -> String {
     match cause {
         StartupCause::NotReady { after_us, message } => {
@@ -46,7 +46,7 @@ pub fn summary_of_job(job: &str, cause: &StartupCause, log: &[String]) -> String
     }
 }
 
-/// With its place and all that was kept of the log.
+/// The cause with its pod, its container and all recorded log lines.
 pub fn detail(pod: &Option<String>, container: &Option<String>, cause: &StartupCause, log: &[String]) -> String {
     let place: Vec<&str> = [pod, container].into_iter().flatten().map(String::as_str).collect();
     let place = if place.is_empty() { String::new() } else { format!("{}: ", place.join("/")) };
@@ -68,11 +68,12 @@ fn cause(cause: &StartupCause) -> String {
             format!("its container crashes ({}{code})", plural(usize::try_from(*restarts).unwrap_or(0), "restart"))
         }
         StartupCause::MissingObject { object } => format!("{object} does not exist"),
-        StartupCause::Image { image, message, .. } => format!("the image {image} cannot be had: {message}"),
+        StartupCause::Image { image, message, .. } => format!("the image {image} is not available: {message}"),
         StartupCause::ContainerNotCreated { message } => format!("its container cannot be created: {message}"),
-        StartupCause::NotScheduled { message } => format!("no node takes its pod: {message}"),
+        StartupCause::NotScheduled { message } => format!("its pod cannot be scheduled: {message}"),
         StartupCause::VolumeInUse { claim, pod, is_update } => {
-            let fix = if *is_update { "; with `strategy: Recreate` an update ends the old pod first" } else { "" };
+            let fix =
+                if *is_update { "; with `strategy: Recreate` an update terminates the old pod first" } else { "" };
             format!("its volume {claim} is ReadWriteOnce and in use on another node by {pod}{fix}")
         }
         StartupCause::PodsRefused { message } => format!("its pods are refused: {message}"),
@@ -86,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_job_is_to_end_and_others_are_to_become_ready() {
+    fn jobs_must_complete_and_other_workloads_must_become_ready() {
         let cause = StartupCause::NotReady { after_us: 9_000_000, message: "it runs `while true`".into() };
         let [job, other] = [summary_of_job("loop", &cause, &[]), summary("web", &cause, &[])];
         assert!(job.starts_with("loop had not ended after 9") && job.ends_with(": it runs `while true`"), "{job}");
@@ -94,11 +95,11 @@ mod tests {
     }
 
     #[test]
-    fn what_was_late_for_a_pod_is_told_with_the_option_that_switches_it_off() {
+    fn delays_are_reported_with_the_option_that_disables_them() {
         let delay = |kind, of: &str| Delay { kind, of: of.to_owned(), us: 12_000_000 };
-        let told = late(&[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
-        for part in ["\nhint: DNS gave it an answer for db.shop.svc", "for the image web:1", "--ideal"] {
-            assert!(told.contains(part), "{told}");
+        let hint = late(&[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
+        for part in ["\nhint: DNS gave it a stale answer for db.shop.svc", "for the image web:1", "--ideal"] {
+            assert!(hint.contains(part), "{hint}");
         }
         assert_eq!(late(&[]), "");
     }

@@ -1,4 +1,4 @@
-//! What is broken in one sentence, for people who know neither the check nor the scenario.
+//! One-sentence summaries of broken checks, for readers who know neither the check nor the scenario.
 
 use super::anomaly::of_all;
 use super::check::{
@@ -13,10 +13,10 @@ use gauntlet_core::finding::{Allowed, Finding};
 use gauntlet_core::matrix::Cell;
 use gauntlet_core::{Check, CheckResult, Outcome, Situation, names};
 
-/// What is broken, in one plain sentence: who, how many of how many, within what time, and what is allowed. Nothing where
-/// the promise says it best.
+/// Summarizes a broken check in one sentence: the subject, the counts, the time and the limit. `None` if the promise's
+/// own text is clearer.
 pub fn summary(result: &CheckResult) -> Option<String> {
-    // What keeps a workload from starting is told also where it might still have passed.
+    // A startup failure is reported even if it might have been transient.
     let may_pass = result.outcome == Outcome::Unknown && matches!(result.finding, Finding::NotStarted { .. });
     if result.seen_outcome() != Outcome::Broken && !may_pass {
         return None;
@@ -33,9 +33,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (_, Finding::CutRequests { .. }) => format!("pods of {of} ended in the middle of requests: {}", detail(result)),
         (_, Finding::Evictions { granted, allowed, other_pods, .. }) if granted > allowed && !other_pods.is_empty() => {
             let others = list(other_pods);
-            format!(
-                "{granted} pods of {of} were evicted at once, since its budget also counts pods of others: {others}"
-            )
+            format!("{granted} pods of {of} were evicted at once, since its budget also counts other pods: {others}")
         }
         (_, Finding::Unavailable { client, group: concerned, us, limit_us }) => {
             let whose = concerned.as_ref().map_or(String::new(), |name| format!(" ({})", group(name)));
@@ -53,7 +51,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (_, Finding::FailedRequests { failed, of: all, limit_percent, .. }) => {
             let (failed, all, allowed) = (count(*failed), count(*all), number(*limit_percent));
-            format!("{failed} of {all} requests to {of} failed{}; {allowed} % may", when(check))
+            format!("{failed} of {all} requests to {of} failed{}; {allowed} % are allowed", when(check))
         }
         (_, Finding::Latency { p99_us, limit_us, .. }) => {
             let (took, allowed) = (milliseconds(*p99_us), milliseconds(*limit_us));
@@ -122,7 +120,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::SCALES_OUT, Finding::TimedOut { after_us, last_seen, .. }) => {
             let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("the autoscaler of {of} had not added as many pods as it may after {time} under load{seen}")
+            format!("the autoscaler of {of} had not added pods up to its maximum after {time} under load{seen}")
         }
         (names::SCALES_OUT, finding) => format!("the autoscaler of {of} adds no pods: {}", self::finding(finding)),
         (names::SCALE_UP_PACE, Finding::TimedOut { after_us, last_seen, .. }) => {
@@ -133,14 +131,14 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             format!("the autoscaler of {of} adds pods faster than promised: {}", self::finding(finding))
         }
         (names::MAXIMUM_STARTS, Finding::TimedOut { last_seen, .. }) => {
-            format!("{of} cannot have as many pods as its autoscaler may add{}", seen(last_seen.as_ref()))
+            format!("{of} cannot reach its autoscaler's maximum of pods{}", seen(last_seen.as_ref()))
         }
         (names::SYMPTOM_SHOWS, Finding::TimedOut { after_us, last_seen, .. }) => {
             let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
             format!("the documented cause of `{of}` had not produced it after {time}{seen}")
         }
         (names::SYMPTOM_GOES, finding) => {
-            format!("the symptom `{of}` did not go when its cause was corrected: {}", self::finding(finding))
+            format!("the symptom `{of}` did not disappear when its cause was corrected: {}", self::finding(finding))
         }
         (names::DRAIN_COMPLETES, blocked @ Finding::NoEvictionAllowed { .. }) => {
             format!("{of} cannot be drained: {}", self::finding(blocked))
@@ -155,20 +153,20 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::REPLACED_ELSEWHERE, Finding::TimedOut { after_us, last_seen, .. }) => {
             let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
-            format!("other nodes had not taken over all pods {time} after they were given up{seen}")
+            format!("other nodes had not taken over all pods {time} after they were evicted{seen}")
         }
         (names::NONE_LEFT_OVER, Finding::TimedOut { after_us, last_seen, .. }) => {
             let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
-            format!("pods that were given up had not ended {}{after}{}", seconds(*after_us), seen(last_seen.as_ref()))
+            format!("evicted pods had not terminated {}{after}{}", seconds(*after_us), seen(last_seen.as_ref()))
         }
         (names::SPREAD_OVER_ZONES, finding) => {
-            format!("{of} asks to be spread over zones, and {}", self::finding(finding))
+            format!("{of} is configured to spread over zones, but {}", self::finding(finding))
         }
         (names::ONE_PRIMARY, Finding::Primaries { members }) => {
-            format!("{of} had several primaries at the same time, which take different writes: {}", list(members))
+            format!("{of} had several primaries at the same time, which accept different writes: {}", list(members))
         }
         (names::COMMITS_CONFIRMED, finding @ Finding::Confirmations { .. }) => {
-            format!("a lost primary of {of} may take acknowledged writes with it: {}", self::finding(finding))
+            format!("losing the primary of {of} may lose acknowledged writes: {}", self::finding(finding))
         }
         (names::REPLICA_TAKEOVER, Finding::Took { us, limit_us }) => {
             let allowed = limit_us.map_or(String::new(), |limit| format!("; {} are allowed", seconds(limit)));
@@ -180,7 +178,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::PRIMARY_REJOINS, Finding::TimedOut { after_us, last_seen, .. }) => {
             let time = seconds(*after_us);
-            format!("{of} was no replica in sync {time} after it could start again{}", seen(last_seen.as_ref()))
+            format!("{of} was not an in-sync replica {time} after it could start again{}", seen(last_seen.as_ref()))
         }
         (names::REPLICAS_CURRENT, Finding::TimedOut { after_us, last_seen, .. }) => {
             let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
@@ -188,20 +186,23 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             format!("not every replica of every stream was current {time}{after}{}", seen(last_seen.as_ref()))
         }
         (names::SLOTS_SERVED, Finding::Majority { agree, of: all }) => {
-            format!("{agree} of {all} nodes saw every slot served without {of}; most of them have to")
+            format!("{agree} of {all} nodes saw every slot served without {of}; a majority is required")
         }
         (names::CONFINEMENT, Finding::Conformance { properties, differences }) => {
-            format!("processes of {of} run with other rights than promised: {}", conformance(properties, differences))
+            format!(
+                "processes of {of} run with other privileges than promised: {}",
+                conformance(properties, differences)
+            )
         }
         (names::PERMISSIONS, Finding::Conformance { properties, differences }) => {
-            format!("{of} may do other things than promised: {}", conformance(properties, differences))
+            format!("{of} has other permissions than promised: {}", conformance(properties, differences))
         }
         (names::VOLUMES_CLOSED | names::VOLUMES_RETAINED | names::VOLUMES_SHARED, finding) => {
-            format!("it is not so that {}: {}", expected(check), self::finding(finding))
+            format!("it is not true that {}: {}", expected(check), self::finding(finding))
         }
         (_, Finding::NamesNotCovered { certificates }) => names_not_covered(certificates),
         (names::MUTUAL_TLS | names::EXPIRED_CERTIFICATE_REFUSED, Finding::Conformance { properties, differences }) => {
-            format!("{of} does not keep to mutual TLS: {}", conformance(properties, differences))
+            format!("{of} does not enforce mutual TLS: {}", conformance(properties, differences))
         }
         (names::TOKENS_REQUIRED, Finding::Conformance { properties, differences }) => {
             format!("{of} does not check tokens as promised: {}", conformance(properties, differences))
@@ -244,7 +245,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             format!("the documented restore of {of} failed{after}: {}", self::finding(finding))
         }
         (names::DATA_MIGRATED, finding) => {
-            format!("the new {of} is not as the old one was: {}", self::finding(finding))
+            format!("the new {of} differs from the old one: {}", self::finding(finding))
         }
         (names::MIGRATION_WORKS, finding) => format!("the migration failed: {}", self::finding(finding)),
         (names::COMMAND_WORKS | names::OVERLAY_BUILDS, finding) => {
@@ -266,7 +267,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::JOBS_DONE, Finding::NoAnswer { url, message }) => format!("{of} refuses jobs: {url}: {message}"),
         (_, Finding::Value { .. }) => {
-            format!("of the backup of {of} it is not so that {}: {}", title(result), detail(result))
+            format!("for the backup of {of}, it is not true that {}: {}", title(result), detail(result))
         }
         _ => return None,
     })

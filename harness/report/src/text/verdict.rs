@@ -8,7 +8,7 @@ use super::words::list;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Finding, Observations, Outcome, Verdict};
 
-/// What stands between a verdict and a pass, a sentence each: errors and missing proofs, then what looks broken.
+/// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that look broken.
 pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
     let of = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
     let broken = || of(Outcome::Broken).map(|result| format!("{}: {}", title(result), detail(result)));
@@ -29,7 +29,7 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
             let fault = seen.faults.iter().find(|record| record.id == *fault);
             fault.map_or_else(|| claimed(*claim).to_owned(), |fault| unproven(fault, *claim))
         }
-        Reason::NoFault => "no fault was injected, so nothing was tried".to_owned(),
+        Reason::NoFault => "no fault was injected, so nothing was tested".to_owned(),
         Reason::NoCheck => "no promise was checked".to_owned(),
         Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
         Reason::Undecided { check } => {
@@ -50,7 +50,7 @@ fn unproven(fault: &FaultRecord, claim: Claim) -> String {
     format!("not proven that the fault `{}` {}: {why}", fault.description, claimed(claim))
 }
 
-/// What has to be proven of a fault.
+/// Describes a claim that must be proven about a fault.
 pub fn claimed(claim: Claim) -> &'static str {
     match claim {
         Claim::Effect => "took effect",
@@ -59,7 +59,7 @@ pub fn claimed(claim: Claim) -> &'static str {
     }
 }
 
-/// What the same load came to without the fault.
+/// Describes the result of the control: the same load without the fault.
 pub fn control(control: &Control) -> String {
     match control {
         Control::NotRun => "the control did not run".to_owned(),
@@ -104,13 +104,13 @@ pub fn skipped(reason: &SkipReason) -> String {
         }
         SkipReason::Disabled { expectations } => {
             let names: Vec<&str> = expectations.iter().map(String::as_str).collect();
-            format!("all that it judges is switched off: {}", names.join(", "))
+            format!("all expectations that it judges are disabled: {}", names.join(", "))
         }
         SkipReason::Unsuited { capability } => {
-            format!("this cluster does not support `{capability}`, as a try has shown")
+            format!("this cluster does not support `{capability}`, as an attempt to use it showed")
         }
         SkipReason::NotStarted => "the deployment does not come up".to_owned(),
-        SkipReason::Stopped => "a scenario before this one did not pass, which was to end the run".to_owned(),
+        SkipReason::Stopped => "the run stopped because an earlier scenario did not pass".to_owned(),
     }
 }
 
@@ -121,13 +121,13 @@ mod tests {
     use gauntlet_core::{Capability, Check};
 
     #[test]
-    fn a_missing_proof_is_told_with_the_fault_and_why() {
+    fn a_missing_proof_names_the_fault_and_the_reason() {
         let fault = FaultRecord::new(FaultId::new("hold-container", 1), "kill a", Control::NotRun);
         let check = Check::new("s", "a-new-check", "p").unknown(Finding::message("no answer"));
         let seen = Observations { faults: vec![fault], checks: vec![check], ..Observations::default() };
         let expected = [
-            "not proven that the fault `kill a` took effect: was never looked at",
-            "not proven that the fault `kill a` was healed: was never looked at",
+            "not proven that the fault `kill a` took effect: never checked",
+            "not proven that the fault `kill a` was healed: never checked",
             "not proven that the fault `kill a` has a clean control: the control did not run",
             "unknown: a new check: no answer",
         ];
@@ -135,14 +135,14 @@ mod tests {
     }
 
     #[test]
-    fn what_looks_broken_stands_behind_an_error() {
+    fn errors_are_listed_before_checks_that_look_broken() {
         let check = Check::new("s", "c", "p").broken(Finding::message("seen"));
         let seen = Observations { checks: vec![check], ..Observations::default() };
         assert_eq!(reasons(&Verdict::error("lost the cluster"), &seen), ["lost the cluster", "looks broken: c: seen"]);
     }
 
     #[test]
-    fn where_nothing_was_judged_it_is_told_what_could_tell() {
+    fn an_unjudged_scenario_states_what_a_verdict_would_need() {
         for (stand_ins, jobs, others, expected) in [
             (true, &[][..], &[][..], "stand-ins ran, and only the real programs could tell"),
             (false, &["loop"], &[], "job loop had not ended, and only more time could tell"),

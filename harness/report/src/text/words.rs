@@ -1,4 +1,4 @@
-//! Numbers and times as sentences have them.
+//! Formatting of numbers, times and lists for sentences.
 
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::history::OperationGroup;
@@ -23,7 +23,7 @@ pub fn seconds(us: u64) -> String {
     HumanDuration(Duration::from_micros(us)).in_words()
 }
 
-/// As [`seconds`], with more digits where it is beyond a limit and would read the same: `5.02 s`.
+/// Like [`seconds`], with more digits if the value exceeds the limit but would print the same: `5.02 s`.
 pub fn seconds_beside(us: u64, limit_us: u64) -> String {
     match us > limit_us && seconds(us) == seconds(limit_us) {
         true => format!("{} s", number(us.div_ceil(1000) as f64 / 1000.0)),
@@ -36,9 +36,9 @@ pub fn milliseconds(us: u64) -> String {
     format!("{} ms", us.div_ceil(1000))
 }
 
-/// At most three decimals, six of what is less than a thousandth, and no more than are needed.
+/// Formats with at most three decimals (six below 0.001), without trailing zeros.
 pub fn number(value: f64) -> String {
-    // What is measured is not nothing, however small.
+    // A small measurement must not print as 0.
     let text = if value.abs() < 0.001 { format!("{value:.6}") } else { format!("{value:.3}") };
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
@@ -48,36 +48,36 @@ pub fn plural(n: usize, word: &str) -> String {
     if n == 1 { format!("1 {word}") } else { format!("{} {word}s", count(n as u64)) }
 }
 
-/// The text with at most so many letters and an ellipsis, cut between words.
+/// Truncates the text at a word boundary to at most `letters` characters plus an ellipsis.
 pub fn shortened(text: &str, letters: usize) -> String {
     let Some((end, _)) = text.char_indices().nth(letters) else { return text.to_owned() };
     let start = &text[..end];
     let whole = if text[end..].starts_with(char::is_whitespace) {
         start
     } else {
-        // A word as long as all of it has no boundary to be cut at.
+        // A single long word has no boundary to cut at.
         start.rfind(char::is_whitespace).map_or(start, |at| &start[..at])
     };
     format!("{}…", whole.trim_end().trim_end_matches([',', ';', ':']))
 }
 
-/// `was` of one, `were` of any other number.
+/// `was` for 1, otherwise `were`.
 pub fn was(number: u64) -> &'static str {
     if number == 1 { "was" } else { "were" }
 }
 
-/// `is` of one, `are` of any other number.
+/// `is` for 1, otherwise `are`.
 pub fn is(number: u64) -> &'static str {
     if number == 1 { "is" } else { "are" }
 }
 
-/// First letter large, as sentences begin.
+/// Capitalizes the first letter.
 pub fn sentence(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map_or(String::new(), |first| first.to_uppercase().chain(letters).collect())
 }
 
-/// What fails together, as people call it.
+/// The display name of a group of operations that fail together.
 pub fn group(group: &OperationGroup) -> String {
     match group {
         OperationGroup::Shard(owner) => format!("shard of {owner}"),
@@ -88,7 +88,7 @@ pub fn group(group: &OperationGroup) -> String {
     }
 }
 
-/// What was done that is no fault.
+/// Describes an action that is not a fault.
 pub fn action(action: &Action) -> String {
     match action {
         Action::Eviction { namespace, pod, granted } => {
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_of_a_list_stands_behind_an_and() {
+    fn a_list_has_and_before_its_last_item() {
         let names = ["a", "b", "c"].map(str::to_owned);
         assert_eq!([list(&names[..1]), list(&names[..2]), list(&names)], ["a", "a and b", "a, b and c"]);
     }

@@ -1,4 +1,4 @@
-//! Chromium without a window: loads a page, and gives its elements and what it said on the console.
+//! Headless Chromium: loads a page and returns its DOM and console output.
 
 use serde_json::Value;
 use std::path::Path;
@@ -29,7 +29,7 @@ impl Browser {
         self.load_with(page, &["--window-size=1280,1600"])
     }
 
-    /// With more options of the program, such as another size of the window or a dark scheme.
+    /// Loads a page with extra Chromium options, such as a window size or a dark scheme.
     pub fn load_with(&self, page: &str, options: &[&str]) -> Loaded {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("index.html");
@@ -37,8 +37,8 @@ impl Browser {
         self.open(folder.path(), &file, options)
     }
 
-    /// The page in a frame of that width; `data-width` of the outer page says how wide it became, and how much of the
-    /// timeline was drawn.
+    /// Loads the page in a frame of that width. `data-width` of the outer page holds the page's resulting width and how
+    /// much of the timeline was drawn.
     pub fn load_at_width(&self, page: &str, width: u32) -> Loaded {
         let folder = tempfile::tempdir().unwrap();
         let escaped = page.replace('&', "&amp;").replace('"', "&quot;");
@@ -68,15 +68,15 @@ impl Browser {
             .stdin(Stdio::null())
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
         let dom = String::from_utf8_lossy(&output.stdout).into_owned();
-        assert!(dom.contains("</html>"), "the browser gave no page: {said}");
-        Loaded { dom, console: said.lines().filter(|line| line.contains("CONSOLE")).map(str::to_owned).collect() }
+        assert!(dom.contains("</html>"), "the browser gave no page: {stderr}");
+        Loaded { dom, console: stderr.lines().filter(|line| line.contains("CONSOLE")).map(str::to_owned).collect() }
     }
 }
 
 impl Loaded {
-    /// What a script left in an attribute `data-…` of the body.
+    /// Parses the JSON that a script stored in a `data-…` attribute of the body.
     pub fn json(&self, name: &str) -> Value {
         let start = format!("data-{name}=\"");
         let text = self.dom.split_once(&start).and_then(|(_, rest)| rest.split_once('"'));

@@ -1,4 +1,4 @@
-//! Parsers from PyPI that others read our files with, in a virtual environment of the tests.
+//! Third-party parsers from PyPI for report files, installed in a virtual environment for the tests.
 
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 const PACKAGES: [&str; 3] = ["junitparser==5.0.3", "xmlschema==4.3.2", "jsonschema==4.26.0"];
 
-/// What `read.py` says with these arguments. Without the parsers the test is ignored.
+/// Runs `read.py` with these arguments and returns its output. Without the parsers the test is ignored.
 pub fn read(arguments: &[&Path]) -> Value {
     static PYTHON: OnceLock<Option<PathBuf>> = OnceLock::new();
     let python = PYTHON.get_or_init(environment).as_ref();

@@ -1,4 +1,4 @@
-//! NetworkPolicies of the small shop: for pods and ports that are there, and Services that somebody reaches.
+//! Tests of NetworkPolicy mistakes: selected pods and ports must exist, and Services must be reachable.
 
 use super::*;
 
@@ -21,7 +21,7 @@ fn pods_of_operators_are_not_missing() {
         );
         assert_eq!(found(&policy).len(), mistakes, "{label}");
     }
-    // Where pods have labels of that domain, it is the deployment's own.
+    // If the deployment's pods have labels with that prefix, the label is not an operator's.
     let own =
         SHOP.replacen("metadata: {labels: {app: web}}", "metadata: {labels: {app: web, shop.example/tier: front}}", 1);
     let policy = "{podSelector: {matchLabels: {shop.example/tier: back}}}";
@@ -32,8 +32,8 @@ fn pods_of_operators_are_not_missing() {
 fn a_policy_names_ports_that_pods_have() {
     let refers = |message: &str| vec![format!("{} NetworkPolicy: {message}", REFERS.id)];
     let to_web = "to: [{podSelector: {matchLabels: {app: web}}}], ports: [{port: web}]";
-    let unknown = "it admits port web, which no container of its pods has";
-    let of_others = "it lets pods ask port web of others, of which no container has it";
+    let unknown = "it allows ingress to port web, which no container of its pods exposes";
+    let of_others = "it allows egress to port web, which no target container exposes";
     for (selector, rules, expected) in [
         ("matchLabels: {app: web}", "ingress: [{ports: [{port: http}]}]", vec![]),
         ("matchLabels: {app: web}", "ingress: [{ports: [{port: web}]}]", refers(unknown)),
@@ -50,21 +50,21 @@ fn a_policy_names_ports_that_pods_have() {
 }
 
 #[test]
-fn policies_let_somebody_reach_a_service() {
-    let nobody = "NetworkPolicies admit nobody to its pods on port 80";
+fn policies_must_leave_a_service_reachable() {
+    let unreachable = "NetworkPolicies allow no ingress to its pods on port 80";
     for (rules, is_closed) in [
         ("ingress: [{ports: [{port: 9090}]}]", true),
         ("ingress: [{ports: [{port: 9090}]}, {from: [{podSelector: {}}]}]", false),
         ("ingress: [{ports: [{port: 2999, endPort: 3001}]}]", false),
         ("ingress: [{ports: [{port: http}]}]", false),
         ("ingress: [{ports: [{protocol: TCP}]}]", false),
-        // What admits somebody may come from elsewhere.
+        // A policy that allows traffic may be defined elsewhere.
         ("ingress: []", false),
         ("policyTypes: [Egress], ingress: [{ports: [{port: 9090}]}]", false),
     ] {
         let policy = format!("{{podSelector: {{matchLabels: {{app: web}}}}, {rules}}}");
         let found = found(&SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &policy, 1));
-        let expected = is_closed.then(|| format!("kubernetes.services-answer Service: {nobody}"));
+        let expected = is_closed.then(|| format!("kubernetes.services-answer Service: {unreachable}"));
         assert_eq!(found, expected.into_iter().collect::<Vec<String>>(), "{rules}");
     }
 }
