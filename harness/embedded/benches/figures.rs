@@ -1,6 +1,6 @@
-//! How fast a cluster is, against what is wanted of it: `cargo bench -p gauntlet-embedded [-- NAME…]`.
+//! Benchmarks the embedded cluster against its targets: `cargo bench -p gauntlet-embedded [-- NAME…]`.
 //!
-//! Prints figures and judges nothing: they depend on the machine. Needs root, `runc` and `nft`.
+//! Prints metrics and asserts nothing: they depend on the machine. Needs root, `runc` and `nft`.
 
 // Tests use more of it.
 #[allow(dead_code)]
@@ -28,7 +28,7 @@ fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let state = tempfile::tempdir()?;
     let is_wanted = |name: &str| wanted.is_empty() || wanted.iter().any(|wanted| name.contains(wanted.as_str()));
-    println!("{:<44} {:>12} {:>12} {:>7}", "figure", "measured", "target", "ratio");
+    println!("{:<44} {:>12} {:>12} {:>7}", "metric", "measured", "target", "ratio");
     if is_wanted("ready") {
         runtime.block_on(ready(&config(&state)))?;
     }
@@ -48,7 +48,7 @@ fn config(state: &tempfile::TempDir) -> Config {
     Config { state_dir: state.path().to_owned(), ..Config::new("figures", 4) }
 }
 
-/// Runs a benchmark on a new cluster, which is ended also when it fails.
+/// Runs a benchmark on a new cluster, and stops the cluster even if the benchmark fails.
 async fn with_cluster<F>(config: &Config, bench: impl FnOnce(Client, i32) -> F) -> Result<()>
 where
     F: Future<Output = Result<()>>,
@@ -66,7 +66,7 @@ async fn end(cluster: Handle) -> Result<()> {
     Ok(cluster.stop(DEADLINE).await?)
 }
 
-/// From the launch to the first answer of the API.
+/// Measures the time from launch to the first API response.
 async fn ready(config: &Config) -> Result<()> {
     let (mut started, mut ended) = (Vec::new(), Vec::new());
     for _ in 0..10 {
@@ -118,7 +118,7 @@ async fn objects(client: Client, server: i32) -> Result<()> {
     memory("server's memory with 1,000 objects", server, None)
 }
 
-/// Pods that await nothing.
+/// Measures the startup of pods without dependencies.
 async fn pods(client: Client, server: i32) -> Result<()> {
     let mut single = Vec::new();
     for n in 0..10 {
@@ -154,8 +154,8 @@ async fn pods(client: Client, server: i32) -> Result<()> {
 const FEW: u32 = 50;
 const MANY: u32 = 500;
 
-/// What a further pod costs among few others and among many. Nothing should be done once for every pod that is there,
-/// so the target of the second is the first, measured in the same run.
+/// Measures the cost of one more pod among few and among many others. It should not grow with the number of existing
+/// pods, so the first result is the target for the second, in the same run.
 async fn crowd(client: Client, server: i32) -> Result<()> {
     let few = start_pods(&client, "crowd", 0..FEW).await?[STEPS.len() - 1] / FEW;
     let among_few = further_pods(&client, server).await?;
@@ -171,14 +171,14 @@ async fn crowd(client: Client, server: i32) -> Result<()> {
     memory(&format!("server's memory with {MANY} pods"), server, None)
 }
 
-/// How long a further pod takes: one of several at once, and the steps of one alone. Medians. And the CPU time that the
-/// cluster spends on it, which says the same on a busy machine.
+/// Median startup times of an additional pod: as one of a batch, and step by step alone. Also the CPU time that the
+/// cluster spends per pod, which is stable on a busy machine.
 async fn further_pods(client: &Client, server: i32) -> Result<Vec<(&'static str, Duration)>> {
-    const ROUNDS: u32 = 5;
+    const REPETITIONS: u32 = 5;
     const AT_ONCE: u32 = 20;
     const ALONE: u32 = 15;
     let (mut at_once, mut cpu) = (Vec::new(), Duration::ZERO);
-    for _ in 0..ROUNDS {
+    for _ in 0..REPETITIONS {
         let (start, cpu_before) = (Instant::now(), cpu_time(server)?);
         start_pods(client, "further", 0..AT_ONCE).await?;
         at_once.push(start.elapsed() / AT_ONCE);
@@ -194,15 +194,16 @@ async fn further_pods(client: &Client, server: i32) -> Result<Vec<(&'static str,
         end_pods(client, "further", 0..1).await?;
     }
     let steps = STEPS.into_iter().zip(alone).map(|(step, mut times)| (step, median(&mut times)));
-    let first = [("one of 20 pods at once", median(&mut at_once)), ("  CPU time for it", cpu / (ROUNDS * AT_ONCE))];
+    let first =
+        [("one of 20 pods at once", median(&mut at_once)), ("  CPU time for it", cpu / (REPETITIONS * AT_ONCE))];
     Ok(first.into_iter().chain(steps).collect())
 }
 
-/// What a pod's status shows of its start, in order.
+/// The steps of a pod's startup, in order.
 const STEPS: [&str; 4] =
     ["a pod alone: created", "  until it has a node", "  until it has an address", "  until it runs"];
 
-/// Starts pods at once and waits until all run. When the last one reached each of [`STEPS`].
+/// Starts pods concurrently and waits until all run. Returns when the last one reached each of [`STEPS`].
 async fn start_pods(client: &Client, name: &str, numbers: std::ops::Range<u32>) -> Result<[Duration; STEPS.len()]> {
     let mut events = client.watch(PODS).await?;
     let start = Instant::now();
@@ -257,7 +258,7 @@ fn time(what: &str, measured: &Duration, target: Option<Duration>) {
     line(what, millis(*measured), target.map(|target| (millis(target), measured.as_secs_f64() / target.as_secs_f64())));
 }
 
-/// What a process and those of its children that have ended have used.
+/// The CPU time of a process and its exited children.
 fn cpu_time(pid: i32) -> Result<Duration> {
     /// The unit of `/proc/PID/stat` (`USER_HZ`).
     const TICK: Duration = Duration::from_millis(10);

@@ -34,7 +34,7 @@ async fn run(config: Config) -> Result<(), Error> {
     let log = config.paths().log();
     let cluster = launch(config, DEADLINE).await?;
     println!("export KUBECONFIG={}", cluster.kubeconfig().display());
-    println!("# admin socket {}, log {}; Ctrl-C ends the cluster", cluster.admin_socket().display(), log.display());
+    println!("# admin socket {}, log {}; Ctrl-C stops the cluster", cluster.admin_socket().display(), log.display());
     if tokio::signal::ctrl_c().await.is_err() {
         return cluster.ended().await;
     }

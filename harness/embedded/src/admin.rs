@@ -1,4 +1,4 @@
-//! The admin socket: what only a cluster's nodes can do to it, asked for over a Unix socket.
+//! The admin socket: a Unix socket for faults and queries that the Kubernetes API does not offer.
 //!
 //! A [`Request`] is one line of JSON, as in `{"op":"stop-node","node":"node-1"}`, and its [`Reply`] another:
 //! `{"ok":…}` with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other.
@@ -31,7 +31,7 @@ pub struct ContainerId {
     pub container: String,
 }
 
-/// What the server of a cluster is asked.
+/// A request to a cluster's server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case")]
 pub enum Request {
@@ -41,50 +41,50 @@ pub enum Request {
     HoldContainer(ContainerId),
     /// Lets a held container be restarted.
     ReleaseContainer(ContainerId),
-    /// Takes the power from a node: its containers are dead at once, its kubelet and its pods' traffic are gone.
+    /// Powers off a node: its containers die at once, and its kubelet and its pods' traffic stop.
     StopNode { node: String },
-    /// Lets a node stand still: containers, kubelet and traffic; nothing is lost.
+    /// Freezes a node's containers, kubelet and traffic; nothing is lost.
     FreezeNode { node: String },
-    /// Takes a node off its network: containers and kubelet run on, and nobody hears of them.
+    /// Disconnects a node from the network: containers and kubelet keep running, but are unreachable.
     DisconnectNode { node: String },
-    /// Starts a stopped node as a machine starts, lets a frozen one go on, or connects one that was disconnected.
+    /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one.
     ReturnNode { node: String },
     /// Stops the scheduler: new pods wait for a node until the API server is started.
     StopScheduler,
-    /// Takes the API server away, and with it whoever works through it. This socket goes on answering.
+    /// Stops the API server and the components that depend on it. This socket keeps responding.
     StopApi,
-    /// Brings it back.
+    /// Starts the API server again.
     StartApi,
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
     LoadPods { id: String, load: Load },
-    /// Shows what they really use again.
+    /// Removes a load, so that pods report their real usage again.
     UnloadPods { id: String },
-    /// Puts a fault of the traffic into effect; one with the same id is replaced.
+    /// Injects a traffic fault; one with the same id is replaced.
     DisturbNetwork { id: String, fault: TrafficFault },
-    /// Takes it away.
+    /// Heals a traffic fault.
     RestoreNetwork { id: String },
-    /// What it has done so far; the reply is [`Counters`].
+    /// The counters of a traffic fault; the reply is [`Counters`].
     NetworkCounters { id: String },
-    /// The rules by which traffic is passed on just now, as `nft` writes them.
+    /// The current forwarding rules, as `nft` prints them.
     NetworkRules,
-    /// What was late for a pod; the reply is a list of [`Delay`]s.
+    /// The delays that affected a pod; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
     /// Tries a connection from inside a pod; the reply is a [`DialResult`].
     Dial(Dial),
-    /// Ends the cluster.
+    /// Shuts the cluster down.
     Shutdown,
 }
 
-/// What the server answers.
+/// The server's reply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply<T> {
     Ok(T),
-    /// Why it was not done.
+    /// Why the request failed.
     Error(String),
 }
 
-/// Asks the server of a cluster. The caller sets the deadline.
+/// A client of a cluster's admin socket. The caller sets the deadline.
 ///
 /// Every request fails with [`Error::Failed`] when the server cannot be reached or refuses.
 #[derive(Clone, Debug)]
@@ -98,10 +98,10 @@ impl Client {
         Self { socket: socket.into() }
     }
 
-    /// Waits until the server has ended, however that happens: its end of a connection closes then.
+    /// Waits until the server has exited for any reason, which closes the connection.
     pub async fn ended(&self) -> Result<()> {
         let mut stream = UnixStream::connect(&self.socket).await.doing(|| "connect to the cluster's server")?;
-        // It says nothing unasked. An error means the same as the end.
+        // The server sends nothing unrequested. An error also means that it has exited.
         let _ = stream.read(&mut [0]).await;
         Ok(())
     }
@@ -203,7 +203,7 @@ async fn exchange(socket: &Path, line: &str) -> std::io::Result<String> {
     Ok(reply)
 }
 
-/// What nodes can do on request.
+/// Faults of nodes and their containers.
 #[async_trait]
 pub trait NodeFaults: Send + Sync {
     /// Kills a container's process (SIGKILL) and keeps it from being restarted. Done when the process is dead.
@@ -212,36 +212,35 @@ pub trait NodeFaults: Send + Sync {
     /// Lets a held container be restarted.
     async fn release(&self, container: &ContainerId) -> Result<(), String>;
 
-    /// Takes the power from a node: its containers are dead when this is done, and nothing more is heard of it or of
-    /// its pods. One that is off is no error.
+    /// Powers off a node: on return its containers are dead, and it and its pods are unreachable. Idempotent.
     async fn stop_node(&self, node: &str) -> Result<(), String>;
 
-    /// Lets everything on a node stand still; nothing is heard of it meanwhile. One that is frozen is no error.
+    /// Freezes everything on a node, which is unresponsive meanwhile. Idempotent.
     async fn freeze_node(&self, node: &str) -> Result<(), String>;
 
-    /// Takes a node off its network, on which it runs on. One that is disconnected is no error.
+    /// Disconnects a node from the network; it keeps running. Idempotent.
     async fn disconnect_node(&self, node: &str) -> Result<(), String>;
 
-    /// Starts a stopped node, lets a frozen one go on, connects a disconnected one. One that is on is no error.
+    /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one. Idempotent.
     async fn return_node(&self, node: &str) -> Result<(), String>;
 
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
     fn load(&self, id: &str, load: Load);
 
-    /// Shows what they really use again. A load that is not there is no error.
+    /// Removes a load, so that pods report their real usage again. An unknown id is ignored.
     fn unload(&self, id: &str);
 }
 
-/// What the control plane can do on request.
+/// Faults of the control plane.
 #[async_trait]
 pub trait ControlPlaneFaults: Send + Sync {
-    /// Stops the scheduler until the API server is started; done when it binds no more pods. One that is stopped is no error.
+    /// Stops the scheduler until the API server is started; returns once it binds no more pods. Idempotent.
     async fn stop_scheduler(&self) -> Result<(), String>;
 
-    /// Takes the API server away, and with it whoever works through it. One that is away is no error.
+    /// Stops the API server and the components that depend on it. Idempotent.
     async fn stop_api(&self) -> Result<(), String>;
 
-    /// Brings it back. One that is there is no error.
+    /// Starts the API server again. Idempotent.
     async fn start_api(&self) -> Result<(), String>;
 }
 

@@ -1,5 +1,5 @@
-//! The objects that a cluster has from the start and that are nobody else's to make: how the API server and DNS are
-//! reached, and where volumes come from.
+//! The initial objects of a cluster that no controller creates: the Services of the API server and DNS, and the default
+//! StorageClass.
 
 use std::net::Ipv4Addr;
 
@@ -11,7 +11,7 @@ use embedded_controllers::platform::volumes::default_storage_class;
 use embedded_network::address::{CONTROL_PLANE, DNS_SERVER, DNS_SERVICE, KUBERNETES_SERVICE};
 use serde_json::{Value, json};
 
-/// Creates what is missing.
+/// Creates the objects that are missing.
 pub(crate) fn run(api: &dyn Api, api_port: u16, metrics: bool) -> Result<()> {
     let actor = Actor::system("apiserver");
     let create = |resource: &GroupResource, namespace: &str, object: Value| match api
@@ -35,7 +35,7 @@ pub(crate) fn run(api: &dyn Api, api_port: u16, metrics: bool) -> Result<()> {
     create(&STORAGE_CLASSES, "", default_storage_class())
 }
 
-/// What a metrics server serves: resource, kind and scope.
+/// The resources of a metrics server: resource, kind and scope.
 const METRICS: [(GroupResource, &str, &str); 2] =
     [(NODE_METRICS, "NodeMetrics", "Cluster"), (POD_METRICS, "PodMetrics", "Namespaced")];
 

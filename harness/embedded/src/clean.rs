@@ -1,4 +1,4 @@
-//! Ending clusters of other processes, and removing what dead ones left.
+//! Stops clusters of other processes, and removes the leftovers of dead ones.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,10 +13,10 @@ use crate::protocol::Report;
 use crate::state::{self, Claim, ClusterStatus};
 use crate::{rootless, sweep, user_namespace};
 
-/// How often a cluster that is ending is looked at.
+/// Poll interval while a cluster shuts down.
 const POLL: Duration = Duration::from_millis(10);
 
-/// Ends a running cluster that may be another process's, and waits until nothing of it is left.
+/// Stops a running cluster, possibly of another process, and waits until nothing of it is left.
 pub async fn stop(state_dir: &Path, id: &str, deadline: Duration) -> Result<()> {
     check_id(id)?;
     let paths = Paths::new(state_dir, id);
@@ -25,7 +25,7 @@ pub async fn stop(state_dir: &Path, id: &str, deadline: Duration) -> Result<()> 
     }
     let until = Instant::now() + deadline;
     let late = || Error::NotStopped { seconds: deadline.as_secs() };
-    // A dead cluster has no server to ask, and one that is just ending does not answer: what counts is below.
+    // A dead or terminating cluster does not respond, so errors are ignored: the loop below decides.
     let _ = timeout_at(until, Client::new(paths.admin_socket()).shutdown()).await;
     loop {
         match clean(state_dir, id) {
@@ -78,7 +78,7 @@ pub fn clean_dead(state_dir: &Path) -> (Vec<String>, Vec<Error>) {
     for cluster in clusters.into_iter().filter(|cluster| cluster.status == ClusterStatus::Dead) {
         match clean(state_dir, &cluster.id) {
             Ok(()) => cleaned.push(cluster.id),
-            // Somebody started or removed it meanwhile.
+            // Another process started or removed it meanwhile.
             Err(Error::Running { .. } | Error::Unknown { .. }) => {}
             Err(error) => errors.push(error),
         }

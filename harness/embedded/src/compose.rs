@@ -57,9 +57,9 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     let inside = inside.doing(|| "listen for pods' requests to the API server")?;
     let inside = inside.into_std().doing(|| "listen for pods' requests to the API server")?;
 
-    let pki = Pki::generate(&config.id).doing(|| "make the cluster's certificates")?;
+    let pki = Pki::generate(&config.id).doing(|| "create the cluster's certificates")?;
     let addresses = [Ipv4Addr::LOCALHOST, KUBERNETES_SERVICE, CONTROL_PLANE].map(IpAddr::V4);
-    let tls = pki.server_config(&API_NAMES, &addresses).doing(|| "make the API server's certificate")?;
+    let tls = pki.server_config(&API_NAMES, &addresses).doing(|| "create the API server's certificate")?;
     let server_url = format!("https://127.0.0.1:{port}");
     write_kubeconfig(config, &pki, &server_url)?;
 
@@ -144,7 +144,7 @@ impl Cluster {
             let (part, result) = ended.doing(|| "run a part of the cluster")?;
             result?;
             if !shutdown.is_cancelled() {
-                return Err(Error::failed(format!("run the {part}"), "it ended by itself"));
+                return Err(Error::failed(format!("run the {part}"), "it exited unexpectedly"));
             }
         }
     }
@@ -180,7 +180,7 @@ async fn always_ok(part: impl Future<Output = ()>) -> Result<()> {
     Ok(())
 }
 
-/// Who may read the cluster's files may also write to its socket.
+/// Binds the admin socket. Any user who may read the cluster's files may also write to it.
 fn listen_to_administrators(config: &Config) -> Result<UnixListener> {
     let path = config.paths().admin_socket();
     let mode = config.file_mode();
@@ -193,7 +193,7 @@ fn listen_to_administrators(config: &Config) -> Result<UnixListener> {
 }
 
 async fn make_network(config: &Config, directory: &Path) -> Result<ClusterNetwork> {
-    let network = ClusterNetwork::create(directory).await.doing(|| "make the cluster's network")?;
+    let network = ClusterNetwork::create(directory).await.doing(|| "create the cluster's network")?;
     for (name, index) in config.node_indices() {
         network.add_node(&name, index).await.doing(|| "give a node its address")?;
     }
@@ -206,7 +206,7 @@ fn outside_host(host: &Host) -> OutsideHost {
 
 fn write_kubeconfig(config: &Config, pki: &Pki, server: &str) -> Result<()> {
     let administrator =
-        pki.client(ADMINISTRATOR, &[ADMINISTRATORS]).doing(|| "make the administrator's certificate")?;
+        pki.client(ADMINISTRATOR, &[ADMINISTRATORS]).doing(|| "create the administrator's certificate")?;
     let text = pki.kubeconfig(&config.id, server, ADMINISTRATOR, &administrator);
     write_whole(&config.paths().kubeconfig(), config.file_mode(), &text)
 }

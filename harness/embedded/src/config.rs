@@ -1,4 +1,4 @@
-//! What kind of cluster is wanted.
+//! The configuration and file paths of an embedded cluster.
 
 use std::collections::{BTreeSet, HashMap};
 use std::fs;
@@ -21,10 +21,10 @@ pub(crate) const CGROUP_PARENT: &str = "gauntlet";
 
 const DEFAULT_STATE_DIR: &str = "/var/lib/gauntlet";
 
-/// Begins the same of an ordinary user, whose id follows. Clusters cannot enter the user's home.
+/// Prefix of an ordinary user's state directory, followed by the uid. Clusters cannot access the user's home.
 const STATE_DIR_OF_USER: &str = "/var/tmp/gauntlet-";
 
-/// Shorter than this, a busy machine would lose nodes that are well. In seconds.
+/// In seconds. With less, a busy machine would mark healthy nodes as lost.
 const SHORTEST_NODE_GRACE: u32 = 4;
 
 /// Ids become names of directories and cgroups, and parts of socket paths, which are short.
@@ -63,10 +63,10 @@ pub struct Config {
     /// Each node takes a time of its own, up to so long, to begin with a new pod. With 0 all begin at once.
     #[serde(default)]
     pub pod_start_milliseconds: u32,
-    /// DNS gives its answers again for so long, also that there is no such name. 0 asks the API each time.
+    /// How long DNS caches answers, including NXDOMAIN. 0 queries the API each time.
     #[serde(default)]
     pub dns_cache_seconds: u32,
-    /// Delays that differ follow from it.
+    /// The seed of randomized delays.
     #[serde(default)]
     pub seed: u64,
     /// Whether `hostPath` volumes and privileged containers reach the machine's own files, devices and processes. Otherwise
@@ -77,16 +77,17 @@ pub struct Config {
     /// zones go to labelled nodes only.
     #[serde(default)]
     pub zones: bool,
-    /// Whether it tells what pods and nodes use (`metrics.k8s.io`), as clusters do that have a metrics server.
+    /// Whether the cluster serves pod and node usage (`metrics.k8s.io`), like one with a metrics server.
     #[serde(default)]
     pub metrics: bool,
     /// Whether it lives in a user namespace, for an ordinary user. Set by the launcher.
     #[serde(default)]
     pub rootless: bool,
-    /// Ids of users and groups that pods need. Clusters of ordinary users have ids above 65535 only where they stand here; 150 at the most.
+    /// User and group ids that pods need. Rootless clusters have ids above 65535 only if they are listed here; at most
+    /// 150.
     #[serde(default)]
     pub ids: Vec<u32>,
-    /// What image names stand for besides the built-in ones, and before them.
+    /// Additional image recipes, which take precedence over the built-in ones.
     #[serde(default)]
     pub images: Vec<ImageRecipe>,
 }
@@ -101,9 +102,9 @@ pub struct NodeConfig {
     pub capacity: Capacity,
 }
 
-/// What a node claims to have, as Kubernetes quantities.
+/// A node's advertised capacity, as Kubernetes quantities.
 ///
-/// Nodes share the machine, so this is what the scheduler reckons with, not what there is.
+/// Nodes share the machine, so this is only what the scheduler assumes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Capacity {
@@ -152,7 +153,7 @@ impl Config {
         Duration::from_secs(self.node_grace_seconds.into())
     }
 
-    /// How long an image takes to come to a node at the most.
+    /// The maximum duration of an image pull.
     pub(crate) fn image_pull(&self) -> Duration {
         Duration::from_millis(self.image_pull_milliseconds.into())
     }
@@ -166,12 +167,12 @@ impl Config {
         Draw { seed: self.seed }
     }
 
-    /// How often nodes give a sign of life.
+    /// The interval of node heartbeats.
     pub(crate) fn heartbeat(&self) -> Duration {
         self.node_grace() / 5
     }
 
-    /// Adds a tainted node for what must not be disturbed.
+    /// Adds a tainted node for pods that must not be disturbed.
     pub fn with_control_plane(mut self) -> Self {
         let name = "control-plane".to_owned();
         self.nodes.push(NodeConfig { name, control_plane: true, capacity: Capacity::default() });
@@ -183,7 +184,7 @@ impl Config {
         self.nodes.iter().map(|node| node.name.clone()).zip((1..).map_while(NodeIndex::new)).collect()
     }
 
-    /// The permissions of files for whoever launched the cluster. An ordinary user is not their owner; nobody else can reach
+    /// The mode of the files that the launching user reads. An ordinary user does not own them; no other user can reach
     /// them.
     pub(crate) fn file_mode(&self) -> u32 {
         if self.rootless { 0o644 } else { 0o600 }
@@ -206,7 +207,7 @@ impl Config {
         Paths::new(&self.state_dir, &self.id)
     }
 
-    /// Refuses what could not work.
+    /// Validates the configuration.
     pub fn check(&self) -> Result<(), Error> {
         let invalid = |what: String| Err(Error::InvalidConfig { what });
         check_id(&self.id)?;
@@ -233,7 +234,7 @@ fn default_node_grace() -> u32 {
     50
 }
 
-/// Refuses an id that could not name a directory of ours.
+/// Refuses an id that is not a valid name for a cluster's directory.
 pub(crate) fn check_id(id: &str) -> Result<(), Error> {
     if is_name(id) && id.len() <= ID_LIMIT {
         return Ok(());
@@ -255,7 +256,7 @@ pub fn default_state_dir() -> PathBuf {
     std::env::var_os(STATE_DIR_VARIABLE).map_or_else(default, PathBuf::from)
 }
 
-/// Where a cluster keeps what.
+/// The paths of a cluster's files.
 #[derive(Clone, Debug)]
 pub struct Paths {
     directory: PathBuf,
@@ -264,7 +265,7 @@ pub struct Paths {
 
 impl Paths {
     pub fn new(given: &Path, id: &str) -> Self {
-        // Mount tables show paths without links. A directory that is not there yet has none of ours mounted.
+        // Mount tables show paths without symlinks. A directory that does not exist yet has no cluster mounts.
         let state_dir = fs::canonicalize(given).or_else(|_| std::path::absolute(given));
         let state_dir = state_dir.unwrap_or_else(|_| given.to_owned());
         let directory = clusters_in(&state_dir).join(id);
@@ -304,7 +305,7 @@ impl Paths {
         self.directory.join("admin.sock")
     }
 
-    /// What the server has to say.
+    /// The server's log.
     pub fn log(&self) -> PathBuf {
         self.directory.join("server.log")
     }
@@ -319,7 +320,7 @@ impl Paths {
         self.directory.join("nodes")
     }
 
-    /// What `hostPath` volumes show: one directory per node.
+    /// The contents of `hostPath` volumes: one directory per node.
     pub fn disks(&self) -> PathBuf {
         self.directory.join("disks")
     }

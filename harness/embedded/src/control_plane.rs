@@ -1,9 +1,9 @@
-//! The API server away for a while, with controllers and scheduler, as when their machine restarts.
+//! Temporary outage of the API server, controllers and scheduler, as when their machine restarts.
 //!
-//! All three end, and start anew from what the store has. In this process they would not need the API server to be heard; on a
-//! real cluster they can do nothing without it. Kubelets run on by themselves, as on a node that is disconnected: they probe
-//! containers and restart them, and tell what became of their pods once the API server is back. Nobody writes to the store
-//! meanwhile, so rules of Services and answers of DNS stay as they are. The scheduler can be stopped before the others.
+//! All three stop, and restart from the store's contents. In this process controllers and scheduler could work without
+//! the API server; on a real cluster they cannot. Kubelets keep running, as on a disconnected node: they probe and
+//! restart containers, and report pod status once the API server is back. Nothing writes to the store meanwhile, so
+//! Service rules and DNS answers do not change. The scheduler can be stopped before the others.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::admin::ControlPlaneFaults;
 
-/// What can be off by itself.
+/// The parts of the control plane that can be stopped separately.
 #[derive(Default)]
 pub(crate) struct Switches {
     /// The API server and the controllers.
@@ -41,7 +41,7 @@ impl Switch {
     /// to end when the token that it is given is cancelled.
     ///
     /// # Errors
-    /// Those of the part.
+    /// The part failed.
     pub async fn run_while_up<E, F: Future<Output = Result<(), E>>>(
         &self,
         shutdown: CancellationToken,
@@ -79,7 +79,7 @@ impl Switch {
     }
 }
 
-/// Takes the API server away and brings it back, for its own process and for the kubelets.
+/// Stops and starts the API server, for its own process and for the kubelets.
 pub(crate) struct Faults {
     pub switches: Switches,
     pub agent: NodeAgent,
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_stops_a_part_waits_for_its_end() {
+    async fn stop_waits_until_the_part_has_exited() {
         let (switch, shutdown) = (Arc::new(Switch::default()), CancellationToken::new());
         let lives = watch::Sender::new(false);
         let task = tokio::spawn({

@@ -1,4 +1,4 @@
-//! What can go wrong between wanting a cluster and having cleaned up after it, each with what to do about it.
+//! Errors of launching, running and cleaning up a cluster, each with a remedy.
 //!
 //! Errors cross the boundary between the server's process and its launcher as JSON.
 
@@ -14,7 +14,8 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 pub enum Error {
     #[error("this user cannot have an embedded cluster, which needs a user namespace: {reason}")]
     NoUserNamespace { reason: String },
-    /// Subordinate ids would not help. `has_apparmor` says that it gives user namespaces only to programs with a profile.
+    /// Subordinate ids would not help. `has_apparmor` means that AppArmor restricts user namespaces to programs with a
+    /// profile.
     #[error("the kernel allows no user namespace here, which an embedded cluster needs: {reason}")]
     UserNamespaceForbidden { reason: String, is_root: bool, has_apparmor: bool },
     #[error("the embedded cluster needs the program {program}, which is not in PATH")]
@@ -23,7 +24,7 @@ pub enum Error {
     StateDir { path: PathBuf, reason: String },
     #[error("the disk of {} is full: {free_mib} MiB free, {needed_mib} MiB needed", path.display())]
     DiskFull { path: PathBuf, free_mib: u64, needed_mib: u64 },
-    #[error("port {port} of 127.0.0.1 cannot be had for the API server: {reason}")]
+    #[error("the API server cannot listen on port {port} of 127.0.0.1: {reason}")]
     Port { port: u16, reason: String },
     #[error("the configuration of the embedded cluster is wrong: {what}")]
     InvalidConfig { what: String },
@@ -37,14 +38,14 @@ pub enum Error {
     Died { how: String, last_words: Vec<String> },
     #[error("the cluster was not ready after {seconds} s{}", quoted(last_words))]
     NotReady { seconds: u64, last_words: Vec<String> },
-    #[error("the cluster did not end within {seconds} s")]
+    #[error("the cluster did not stop within {seconds} s")]
     NotStopped { seconds: u64 },
     #[error("not everything of cluster {id:?} could be removed:\n  {}", what.join("\n  "))]
     Leftovers { id: String, what: Vec<String> },
 }
 
 impl Error {
-    /// What the person reading may do next.
+    /// What the user can do next.
     pub fn remedy(&self) -> Option<String> {
         Some(match self {
             Self::NoUserNamespace { .. } => {
@@ -93,5 +94,5 @@ impl<T, E: ToString> Doing<T> for std::result::Result<T, E> {
 }
 
 fn quoted(lines: &[String]) -> String {
-    if lines.is_empty() { String::new() } else { format!("; its last words:\n  {}", lines.join("\n  ")) }
+    if lines.is_empty() { String::new() } else { format!("; its last log lines:\n  {}", lines.join("\n  ")) }
 }

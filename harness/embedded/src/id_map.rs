@@ -1,7 +1,7 @@
-//! Which ids a user namespace has that has few of them: those that pods need take the place of others that nobody uses.
+//! Id maps for a user namespace with a limited id range: ids that pods need replace unused ones.
 //!
-//! An ordinary user has 65536 subordinate ids, and by default a namespace calls them 0 to 65535. The kernel lets it call them
-//! anything, also 1000650000, as OpenShift numbers users.
+//! An ordinary user has 65536 subordinate ids, which a namespace maps to 0 to 65535 by default. The kernel allows any
+//! mapping, including 1000650000, as OpenShift numbers users.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -9,11 +9,11 @@ use std::ops::Bound;
 /// How many ids may take the place of others: the kernel reads less than a page, and 340 ranges at the most.
 const MOST: usize = 150;
 
-/// The ids that may give way. Those below are the system's. Above are `nobody` and the users of many images; the last ones before
-/// them Debian keeps for packages that hardly anybody has.
+/// The range of ids that may be replaced. Lower ones are system ids. Higher ones include 65534 and the users of many
+/// images; Debian reserves the top of the range for rarely used packages.
 const SPARE: [u32; 2] = [1000, 64_999];
 
-/// How a cluster comes by the ids that its pods need.
+/// How a cluster gets the ids that its pods need.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Ids {
     /// They are all there.
@@ -64,11 +64,11 @@ mod tests {
     }
 
     #[test]
-    fn higher_ids_take_the_place_of_some_that_nobody_wants() {
+    fn high_ids_replace_unused_ones() {
         for (wanted, expected) in [
             (&[100_000][..], "0 0 64999\n100000 64999 1\n65000 65000 536\n"),
             (&[1_000_650_000, 100_000], "0 0 64998\n100000 64998 1\n1000650000 64999 1\n65000 65000 536\n"),
-            // What pods run as stays.
+            // Ids that pods use are not replaced.
             (&[64_999, 100_000], "0 0 64998\n100000 64998 1\n64999 64999 537\n"),
         ] {
             let expected = Ids::Mapped([expected.to_owned(), expected.to_owned()]);

@@ -15,7 +15,7 @@ use crate::protocol::{Report, SUBCOMMAND};
 use crate::state::{ClusterInfo, last_words};
 use crate::{rootless, user_namespace};
 
-const LAST_WORDS: usize = 12;
+const LOG_TAIL_LINES: usize = 12;
 
 /// Starts a cluster and waits until its API answers.
 ///
@@ -36,7 +36,7 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
-        // Ctrl-C is the launcher's to handle, which then ends the cluster in order.
+        // The launcher handles Ctrl-C and then shuts the cluster down cleanly.
         .process_group(0)
         .spawn()
         .doing(|| "start the cluster's server")?;
@@ -53,10 +53,10 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
         Ok(Some(Report::Failed(error))) => Err(error),
         Ok(Some(Report::Ended) | None) => {
             let status = supervisor.wait().await.doing(|| "wait for the cluster's server")?;
-            Err(Error::Died { how: format!("ended before it was ready ({status})"), last_words: Vec::new() })
+            Err(Error::Died { how: format!("exited before it was ready ({status})"), last_words: Vec::new() })
         }
         Err(_) => {
-            let last_words = last_words(&config.paths().log(), LAST_WORDS);
+            let last_words = last_words(&config.paths().log(), LOG_TAIL_LINES);
             drop(lifeline);
             if config.detached {
                 signal_end(&supervisor);
@@ -68,7 +68,7 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
     }
 }
 
-/// A cluster that this process launched. Dropping it ends the cluster too, unless it is detached, but nobody waits.
+/// A cluster that this process launched. Dropping it stops the cluster without waiting, unless it is detached.
 #[must_use = "the cluster ends when its handle is dropped"]
 pub struct Handle {
     info: ClusterInfo,
@@ -88,7 +88,7 @@ impl Handle {
         &self.info.kubeconfig
     }
 
-    /// Where node-level faults are asked for, see [`crate::admin::Client`].
+    /// The socket for node-level faults, see [`crate::admin::Client`].
     pub fn admin_socket(&self) -> &Path {
         &self.info.admin_socket
     }
@@ -126,16 +126,16 @@ async fn finish(mut reports: Lines<BufReader<ChildStdout>>, mut supervisor: Chil
     timeout(deadline, ended).await.unwrap_or(Err(Error::NotStopped { seconds: deadline.as_secs() }))
 }
 
-/// Asks a supervisor to end its cluster: the lifeline means nothing to a detached one.
+/// Sends SIGTERM to a supervisor: a detached one ignores the lifeline.
 fn signal_end(supervisor: &Child) {
     if let Some(pid) = supervisor.id() {
         let pid = nix::unistd::Pid::from_raw(pid.cast_signed());
-        // One that is gone has ended its cluster.
+        // A supervisor that is gone has already stopped its cluster.
         let _ = nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGTERM);
     }
 }
 
-/// Reads reports to their end; an error when one says so, or when the supervisor died without a word.
+/// Reads all reports. Fails if one reports a failure, or if the supervisor died without a final report.
 async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
     let mut result = Err(Error::Died { how: "was killed together with its supervisor".into(), last_words: Vec::new() });
     while let Some(report) = next_report(reports).await {
@@ -148,7 +148,7 @@ async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
     result
 }
 
-/// The next report; `None` at the end. Lines that are no reports are not ours.
+/// The next report; `None` at the end. Other lines are skipped.
 async fn next_report(reports: &mut Lines<BufReader<ChildStdout>>) -> Option<Report> {
     loop {
         let line = reports.next_line().await.ok()??;

@@ -6,14 +6,14 @@
 //!    └──── lifeline ──────────┴── lifeline ──▶ ends with its supervisor, which ends with the launcher
 //! ```
 //!
-//! - [`config`]: what is wanted; [`preflight`]: whether this machine can
+//! - [`config`]: the configuration; [`preflight`]: whether this machine can run it
 //! - [`mod@launch`]: the launcher's side; [`mod@clean`]: ending other processes' clusters, removing dead ones
 //! - [`admin`]: the socket for faults of nodes, of the API server and, in [`network_faults`], of the network
 //! - [`state`]: the state directory
 //! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have
-//! - `supervisor`, `server`: the processes; `protocol`: what they say to the launcher
-//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: the API server away for a while; `listeners`: its sockets; `bootstrap`: the objects every cluster has
-//! - [`sweep`]: finding and removing what a cluster made
+//! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
+//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: API server outages; `listeners`: its sockets; `bootstrap`: the objects every cluster has
+//! - [`sweep`]: finding and removing a cluster's leftovers
 //!
 //! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
 

@@ -1,5 +1,5 @@
-//! The sockets at the API server's addresses. They outlive it: while it is away they refuse connections, as a machine does on which
-//! nothing listens, and no other program can take their ports.
+//! The API server's listening sockets. They outlive it: during an outage they refuse connections, like a closed port,
+//! and no other program can take their ports.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -21,10 +21,10 @@ pub(crate) fn bind(port: u16) -> io::Result<TcpListener> {
     TcpListener::bind(free.local_addr()?)
 }
 
-/// Lets connections in from now on. Returns the same sockets once more, for a server that closes them.
+/// Starts accepting connections. Returns clones of the sockets, for a server that closes them.
 pub(crate) fn open(listeners: &[TcpListener]) -> io::Result<Vec<TcpListener>> {
     for listener in listeners {
-        // Connections of before may still occupy the address.
+        // Earlier connections may still occupy the address.
         setsockopt(listener, ReuseAddr, &true)?;
         listen(listener, Backlog::MAXALLOWABLE)?;
     }
@@ -35,7 +35,7 @@ pub(crate) fn open(listeners: &[TcpListener]) -> io::Result<Vec<TcpListener>> {
 pub(crate) fn refuse(listeners: &[TcpListener]) -> io::Result<()> {
     for listener in listeners {
         shutdown(listener.as_raw_fd(), Shutdown::Read)?;
-        // Otherwise others who reuse addresses could take this one, since nobody listens there.
+        // Otherwise another socket with SO_REUSEADDR could bind the address while this one is not listening.
         setsockopt(listener, ReuseAddr, &false)?;
     }
     Ok(())
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn connections_are_refused_at_a_port_that_nobody_else_can_take_until_it_opens_again() {
+    fn closed_listener_refuses_connections_and_keeps_its_port() {
         let listeners = [bind(0).unwrap()];
         let address = listeners[0].local_addr().unwrap();
         for _ in 0..2 {

@@ -1,4 +1,4 @@
-//! Faults of the network as the admin socket takes them, and their way to the cluster's network.
+//! Network faults as the admin socket accepts them, and their application to the cluster's network.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -33,13 +33,13 @@ pub enum DialResult {
     Timeout,
 }
 
-/// What the network can do on request.
+/// Faults and queries of the cluster's network.
 #[async_trait]
 pub trait NetworkFaults: Send + Sync {
-    /// Puts a fault into effect; one with the same id is replaced.
+    /// Injects a fault; one with the same id is replaced.
     async fn disturb(&self, id: &str, fault: TrafficFault) -> Result<(), String>;
 
-    /// Takes a fault away. One that is not there is no error.
+    /// Heals a fault. An unknown id is ignored.
     async fn restore(&self, id: &str) -> Result<(), String>;
 
     async fn counters(&self, id: &str) -> Result<Counters, String>;
@@ -47,10 +47,10 @@ pub trait NetworkFaults: Send + Sync {
     /// Tries a connection from inside a pod's network.
     async fn dial(&self, dial: &Dial) -> Result<DialResult, String>;
 
-    /// The rules by which traffic is passed on just now, for a person.
+    /// The current forwarding rules, in human-readable form.
     async fn rules(&self) -> Result<String, String>;
 
-    /// What was late for a pod.
+    /// The delays that affected a pod.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
 }
 

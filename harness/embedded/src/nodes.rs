@@ -55,7 +55,7 @@ impl Nodes {
             HostPaths::of_machine(paths.volumes())
         } else {
             let names = config.nodes.iter().map(|node| node.name.as_str());
-            HostPaths::of_nodes(paths.disks(), names, paths.volumes()).doing(|| "make the nodes' disks")?
+            HostPaths::of_nodes(paths.disks(), names, paths.volumes()).doing(|| "create the nodes' disks")?
         };
         let machine = Arc::new(Machine {
             api: api.clone(),
@@ -115,11 +115,11 @@ impl Nodes {
     }
 }
 
-/// A node registers whenever it is started, and is heard of only while it runs and is connected.
+/// A node registers whenever it starts, and sends heartbeats only while it runs and is connected.
 async fn keep_registered(agent: NodeAgent, api: Arc<dyn Api>, spec: NodeSpec, shutdown: CancellationToken) {
     let Ok(power) = agent.power(&spec.name) else { return };
     let lives = async {
-        // It ends by itself at the end of the cluster only.
+        // Registration only returns when the cluster shuts down.
         while power.drive_connected(registration::run(api.clone(), spec.clone(), shutdown.clone())).await.is_none() {
             power.started().await;
         }
@@ -184,7 +184,7 @@ impl PodNetwork for Network {
     }
 }
 
-/// The system's own error, since probes report it in its words.
+/// The underlying OS error, since probes report its message.
 fn into_io(error: embedded_network::Error) -> std::io::Error {
     use std::error::Error;
     let source = error.source().and_then(|source| source.downcast_ref::<std::io::Error>());

@@ -1,8 +1,8 @@
 //! Nodes that are stopped, frozen, disconnected and brought back, with what that does to their traffic.
 //!
-//! A machine without power says nothing, and one that stands still says nothing either: no reset, no refusal. Here the
-//! kernel would speak for dead processes (connections closed) and for frozen ones (connections accepted), so a node's
-//! traffic is dropped first and flows again last. What pods of a disconnected node say to each other still arrives.
+//! A powered-off or frozen machine sends nothing: no reset, no refusal. Here the kernel would respond for dead
+//! processes (closing connections) and for frozen ones (accepting connections), so a node's traffic is dropped first
+//! and restored last. Traffic between the pods of a disconnected node still flows.
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
@@ -49,7 +49,7 @@ impl NodeFaults for Faults {
     }
 
     async fn disconnect_node(&self, node: &str) -> Result<(), String> {
-        // Its kubelet first: it refuses where the node does not run, and then the traffic is as it was.
+        // The kubelet first: this fails if the node is not running, and then the traffic is left unchanged.
         self.agent.disconnect_node(node).await?;
         let index = self.index(node)?;
         let others = self.indices.keys().filter(|other| *other != node).cloned().map(Party::Node);
@@ -85,7 +85,7 @@ impl Faults {
 
     /// Drops all that a node and its pods send and receive.
     async fn silence(&self, node: &str) -> Result<NodeIndex, String> {
-        // A block of addresses means no nodes: these are named one by one.
+        // An address block does not match nodes, so they are named one by one.
         let nodes = self.indices.keys().cloned().map(Party::Node);
         self.cut(node, nodes.chain([Party::Address("0.0.0.0/0".into())]).collect()).await
     }

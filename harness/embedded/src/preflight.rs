@@ -11,13 +11,13 @@ use crate::error::{Error, Result};
 use crate::id_map::{self, Ids};
 use crate::rootless;
 
-/// What is run: programs of which one must be there, with the Debian package that has the first.
+/// Required programs: alternatives of which one must exist, with the Debian package of the first.
 const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], "nftables")];
 
 /// The size of `sun_path` less the final zero, see unix(7).
 const SOCKET_LIMIT: usize = 107;
 
-/// A cluster below this would fail at an odd moment rather than now.
+/// With less free disk space, a cluster would fail unpredictably later.
 const NEEDED_MIB: u64 = 256;
 
 /// Checks programs, disk and port; makes the state directory. Of an ordinary user's cluster the latter is checked from within
@@ -39,7 +39,7 @@ pub fn has_ids(config: &Config) -> bool {
     ids(config) != Ids::Missing
 }
 
-/// How the cluster comes by its ids. One that may reach the machine as its root has the machine's, and no others.
+/// How the cluster gets its ids. One with host access as root has the machine's ids, and no others.
 pub(crate) fn ids(config: &Config) -> Ids {
     match id_map::plan(highest_ids(), &config.wanted_ids()) {
         Ids::Mapped(_) if config.host_access && !config.rootless && !rootless::is_needed() => Ids::Missing,
@@ -47,7 +47,8 @@ pub(crate) fn ids(config: &Config) -> Ids {
     }
 }
 
-/// The highest id of a user and that of a group in containers of this process's clusters, but for those that clusters are told of.
+/// The highest user id and group id in containers of this process's clusters, apart from the ids in a cluster's
+/// configuration.
 pub fn highest_ids() -> [u64; 2] {
     ["/proc/self/uid_map", "/proc/self/gid_map"].map(|map| {
         let text = if rootless::is_needed() { rootless::read(map) } else { fs::read_to_string(map).ok() };
@@ -96,7 +97,7 @@ fn check_state_dir(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Finds a port that is taken before a server is started for nothing; the server itself has the last word.
+/// Detects a port in use before a server is started; the server's own bind is authoritative.
 fn check_port(port: u16) -> Result<()> {
     let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
     bound.map(drop).map_err(|error| Error::Port { port, reason: error.to_string() })

@@ -1,4 +1,4 @@
-//! What the server's processes say to their launcher: JSON lines on standard output.
+//! Reports from the server's processes to their launcher: JSON lines on standard output.
 
 use std::io::{self, Write};
 
@@ -23,14 +23,14 @@ pub(crate) const CLEAN: &str = "--clean";
 pub(crate) enum Report {
     /// Clients may connect.
     Ready(ClusterInfo),
-    /// There will be no cluster, or there is none any more.
+    /// The cluster failed to start or has failed.
     Failed(Error),
     /// The cluster ended and nothing of it is left, but for what an earlier `Failed` named.
     Ended,
 }
 
 impl Report {
-    /// Writes the line. A launcher that is gone does not want to know.
+    /// Writes the line. Errors are ignored: the launcher may be gone.
     pub fn send(&self) {
         if let Ok(mut line) = serde_json::to_string(self) {
             line.push('\n');

@@ -1,11 +1,11 @@
 //! Clusters of ordinary users: all of such a cluster lives in a user namespace.
 //!
-//! Root within is the first of the user's subordinate ids (`/etc/subuid`). It owns nothing on the machine, neither the
-//! system's files nor the user's, so what escapes from a container reaches nobody's. `unshare` of util-linux makes the
+//! Root in the namespace is the first of the user's subordinate ids (`/etc/subuid`). It owns neither the system's files
+//! nor the user's, so a process that escapes from a container can access neither. `unshare` of util-linux creates the
 //! namespace, with the help of `newuidmap`.
 //!
-//! Both sides meet in the state directory: it belongs to the user, `clusters` in it to the cluster's root, and nobody else may
-//! enter it. This program is copied there, since it may lie where only its user can read.
+//! Both sides share the state directory: it belongs to the user, `clusters` in it to the cluster's root, and other
+//! users cannot enter it. This program is copied there, since its original path may be readable only by the user.
 
 use std::fs::{self, Permissions};
 use std::io::{BufRead, BufReader};
@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{CLEAN, Report, SUBCOMMAND};
 
-/// Maps the user to root and the cluster's root to 1: who is both may give files from one to the other.
+/// Maps the user to root and the cluster's root to 1, so that files can be chowned from one to the other.
 const GIVE_CLUSTERS: [&str; 6] = [
     "--map-root-user",
     "--map-auto",
@@ -43,25 +43,26 @@ pub(crate) fn check() -> Result<()> {
     if find_program("newuidmap").is_none() {
         return Err(Error::MissingProgram { program: "newuidmap".into(), package: "uidmap".into() });
     }
-    succeeds(&mut within(Path::new("true"))).map_err(|said| {
+    succeeds(&mut within(Path::new("true"))).map_err(|stderr| {
         let alone = succeeds(Command::new("unshare").args(["--user", "--", "true"]).current_dir("/"));
         let has_apparmor = fs::read_to_string(APPARMOR_RESTRICTS).is_ok_and(|text| text.trim() == "1");
-        refusal(said, alone, has_apparmor)
+        refusal(stderr, alone, has_apparmor)
     })
 }
 
-/// Why this user can have no cluster, of what was said to a namespace with subordinate ids and to one `alone`.
-fn refusal(said: String, alone: Result<(), String>, has_apparmor: bool) -> Error {
+/// Why this user cannot run a cluster, from the errors of creating a namespace with subordinate ids and one without
+/// (`alone`).
+fn refusal(stderr: String, alone: Result<(), String>, has_apparmor: bool) -> Error {
     let forbidden = |reason| Error::UserNamespaceForbidden { reason, is_root: false, has_apparmor };
     match alone {
         Err(reason) => forbidden(reason),
-        // AppArmor lets everybody make one, and takes away what it is for.
-        Ok(()) if said.contains("not permitted") || said.contains("Permission denied") => forbidden(said),
-        Ok(()) => Error::NoUserNamespace { reason: said },
+        // AppArmor lets any user create a namespace, but denies its capabilities.
+        Ok(()) if stderr.contains("not permitted") || stderr.contains("Permission denied") => forbidden(stderr),
+        Ok(()) => Error::NoUserNamespace { reason: stderr },
     }
 }
 
-/// What a file says to a process within a namespace; `None` where there can be none.
+/// Reads a file from inside a user namespace; `None` if none can be created.
 pub(crate) fn read(file: &str) -> Option<String> {
     let output = within(Path::new("cat")).arg(file).stdin(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
@@ -86,7 +87,7 @@ pub(crate) fn clean(state_dir: &Path, id: &str) -> Result<()> {
     match reports.filter_map(|line| serde_json::from_str(&line).ok()).last() {
         Some(Report::Ended) => Ok(()),
         Some(Report::Failed(error)) => Err(error),
-        _ => Err(Error::failed(format!("clean cluster {id}"), format!("the cleaner ended with {}", output.status))),
+        _ => Err(Error::failed(format!("clean cluster {id}"), format!("the cleaner exited with {}", output.status))),
     }
 }
 
@@ -102,10 +103,10 @@ fn prepare(state_dir: &Path) -> Result<PathBuf> {
     let unusable = |reason: String| Error::StateDir { path: state_dir.to_owned(), reason };
     let io = |error: std::io::Error| unusable(error.to_string());
     fs::create_dir_all(state_dir).map_err(io)?;
-    // The default one has a name that anybody can guess, in a directory where everybody may write.
+    // The default directory has a predictable name in a world-writable directory.
     let found = fs::symlink_metadata(state_dir).map_err(io)?;
     if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() {
-        return Err(unusable("it is not a directory of this user's own".into()));
+        return Err(unusable("it is not a directory owned by this user".into()));
     }
     let mut give = Command::new("unshare");
     succeeds(give.arg("--user").args(GIVE_CLUSTERS).current_dir(state_dir)).map_err(unusable)?;
@@ -113,7 +114,7 @@ fn prepare(state_dir: &Path) -> Result<PathBuf> {
     copy(&own_program()?, &program).map_err(io)?;
     let mut reach = within(Path::new("test"));
     succeeds(reach.arg("-x").arg(&program))
-        .map_err(|_| unusable("a directory above it is closed to others, and so to the cluster".into()))?;
+        .map_err(|_| unusable("a parent directory is not accessible to other users, including the cluster's".into()))?;
     Ok(program)
 }
 
@@ -121,7 +122,7 @@ fn own_program() -> Result<PathBuf> {
     std::env::current_exe().doing(|| "find this program")
 }
 
-/// Copies a program, unless the copy is as new and as long. Whoever runs the one before keeps it.
+/// Copies a program, unless the copy has the same size and is not older. Running processes keep the previous copy.
 fn copy(program: &Path, to: &Path) -> std::io::Result<()> {
     // Clusters of one run start at once.
     static ALONE: Mutex<()> = Mutex::new(());
@@ -137,12 +138,12 @@ fn copy(program: &Path, to: &Path) -> std::io::Result<()> {
     fs::rename(&partial, to)
 }
 
-/// Runs a command to its end; what it said when it failed.
+/// Runs a command to completion; the error is its stderr.
 fn succeeds(command: &mut Command) -> Result<(), String> {
-    let said = |output: Output| String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    let stderr_of = |output: Output| String::from_utf8_lossy(&output.stderr).trim().to_owned();
     match command.stdin(Stdio::null()).output() {
         Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => Err(said(output)),
+        Ok(output) => Err(stderr_of(output)),
         Err(error) => Err(format!("unshare: {error}")),
     }
 }
@@ -156,7 +157,7 @@ mod tests {
         let ids = "unshare: no line matching user \"me\" in /etc/subuid: Success";
         let (denied, full) = ("unshare failed: Operation not permitted", "unshare failed: No space left on device");
         let mapped = "newuidmap: write to uid_map failed: Operation not permitted";
-        for (said, alone, has_apparmor, advice) in [
+        for (stderr, alone, has_apparmor, advice) in [
             (ids, Ok(()), false, "usermod --add-subuids"),
             (ids, Ok(()), true, "usermod --add-subuids"),
             (ids, Err(denied), false, "run it as root"),
@@ -164,9 +165,9 @@ mod tests {
             (mapped, Ok(()), true, "AppArmor profile"),
             (full, Err(full), false, "sysctl user.max_user_namespaces"),
         ] {
-            let remedy = refusal(said.to_owned(), alone.map_err(str::to_owned), has_apparmor).remedy().unwrap();
-            assert!(remedy.contains(advice), "{said}: {remedy}");
-            assert_eq!(remedy.contains("usermod"), advice.contains("usermod"), "{said}: {remedy}");
+            let remedy = refusal(stderr.to_owned(), alone.map_err(str::to_owned), has_apparmor).remedy().unwrap();
+            assert!(remedy.contains(advice), "{stderr}: {remedy}");
+            assert_eq!(remedy.contains("usermod"), advice.contains("usermod"), "{stderr}: {remedy}");
         }
     }
 

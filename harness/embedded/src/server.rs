@@ -1,7 +1,7 @@
 //! The server's process: isolated from the host, alive until its lifeline ends.
 //!
-//! It is the first process of its PID namespace, and its mounts are in a namespace of its own: when it ends, in order
-//! or not, the kernel ends every process of the cluster and undoes every mount. So ending in order is just ending.
+//! It is the first process of its PID namespace, and its mounts are in a namespace of its own: when it exits, cleanly
+//! or not, the kernel kills every process of the cluster and removes every mount. So a clean shutdown is just an exit.
 
 use std::fs;
 use std::io;
@@ -40,7 +40,7 @@ pub(crate) fn main() -> ExitCode {
 fn isolate() -> Result<i32> {
     let own = fs::read_link("/proc/self").doing(|| "read /proc/self")?;
     let pid = own.to_string_lossy().parse().doing(|| "read /proc/self")?;
-    unshare(CloneFlags::CLONE_NEWNS).doing(|| "make a mount namespace")?;
+    unshare(CloneFlags::CLONE_NEWNS).doing(|| "create a mount namespace")?;
     // What the host mounts later still appears here; what is mounted here does not appear on the host.
     let none = None::<&str>;
     mount(none, "/", none, MsFlags::MS_SLAVE | MsFlags::MS_REC, none).doing(|| "detach from the host's mounts")?;
@@ -70,7 +70,7 @@ fn serve(host_pid: i32) -> Result<()> {
         });
         run(&config, host_pid, shutdown).await
     });
-    // What still runs has nothing to lose.
+    // Remaining tasks have no state to save.
     runtime.shutdown_background();
     ended
 }

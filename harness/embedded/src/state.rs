@@ -1,4 +1,4 @@
-//! The state directory of a cluster: who holds it, and what is written there for others.
+//! A cluster's state directory: its lock, and the files that other processes read.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Write};
@@ -53,23 +53,23 @@ pub struct ClusterState {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClusterStatus {
-    /// Somebody holds it; how to reach it, once it is ready.
+    /// A process holds its lock; with connection details once it is ready.
     Running(Option<ClusterInfo>),
     /// Its processes died without cleaning up: `clean` removes what they left.
     Dead,
-    /// It belongs to somebody else, and only they can see how it is.
+    /// It belongs to another user, so its status cannot be read.
     Hidden,
 }
 
-/// The right to a cluster's directory. Nobody else has it, until this is dropped or its process dies.
+/// The exclusive lock on a cluster's directory, held until this is dropped or its process dies.
 pub(crate) struct Claim {
     _lock: Flock<File>,
 }
 
 impl Claim {
-    /// Makes the directory if it is missing and takes it; [`Error::Running`] when somebody else has it.
+    /// Creates the directory if it is missing and locks it; [`Error::Running`] if another process holds the lock.
     ///
-    /// Who may read files with `file_mode` may also look for them.
+    /// The directory is searchable for all users who may read files with `file_mode`.
     pub fn take(id: &str, paths: &Paths, file_mode: u32) -> Result<Self> {
         loop {
             let mut builder = fs::DirBuilder::new();
@@ -77,13 +77,13 @@ impl Claim {
             builder.create(paths.directory()).map_err(|error| cannot(paths, &error))?;
             match Self::try_take(id, paths)? {
                 Some(claim) => return Ok(claim),
-                // The directory was removed by who had it before: make it anew.
+                // The previous holder removed the directory: create it again.
                 None => continue,
             }
         }
     }
 
-    /// Takes a directory that exists. `None` when it is gone, [`Error::Running`] when somebody else has it.
+    /// Locks an existing directory. `None` if it is gone, [`Error::Running`] if another process holds the lock.
     pub fn try_take(id: &str, paths: &Paths) -> Result<Option<Self>> {
         let path = paths.lock();
         let file = match OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(&path) {
@@ -137,13 +137,13 @@ fn state_of(state_dir: &Path, id: String, locks: &str) -> ClusterState {
     ClusterState { id, status: ClusterStatus::Running(info) }
 }
 
-/// Looks a file up in the text of `/proc/locks`. Trying the lock would disturb who wants it.
+/// Looks a file up in the text of `/proc/locks`. Trying the lock could make a concurrent launch fail.
 fn is_locked(inode: u64, locks: &str) -> bool {
     let suffix = format!(":{inode}");
     locks.lines().any(|line| line.contains("FLOCK") && line.split_whitespace().any(|word| word.ends_with(&suffix)))
 }
 
-/// Writes a file with these permissions, whole or not at all.
+/// Writes a file atomically with these permissions.
 pub(crate) fn write_whole(path: &Path, mode: u32, text: &str) -> Result<()> {
     let partial = path.with_extension("partial");
     let write = || {

@@ -26,7 +26,7 @@ use crate::{preflight, sweep, user_namespace};
 const GRACE: Duration = Duration::from_secs(5);
 
 /// How many lines of the server's log are quoted when it dies.
-const LAST_WORDS: usize = 12;
+const LOG_TAIL_LINES: usize = 12;
 
 /// Runs a cluster to its end. Called before anything else in the process, as long as it has one thread.
 pub(crate) fn main() -> ExitCode {
@@ -54,7 +54,7 @@ fn supervise() -> Result<()> {
         Ok(()) => isolate(&mut config, &paths).and_then(|program| run(&config, &paths, &program)),
         Err(error) => Err(error),
     };
-    // The log goes with the directory: its last words are quoted by now.
+    // The log is deleted with the directory; its last lines have been read by now.
     let mut left = sweep::sweep(&paths);
     left.extend(sweep::remove_directory(&paths));
     match (ended, left.is_empty()) {
@@ -74,7 +74,7 @@ fn clean_remains(config: &Config, paths: &Paths) -> Result<()> {
     if left.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: config.id.clone(), what: left }) }
 }
 
-/// Leaves the machine's user ids where they are to be left; returns this program as it can be started from then on.
+/// Enters a user namespace if one is needed; returns the path by which this program can be started afterwards.
 fn isolate(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     if user_namespace::is_wanted(config) {
         return user_namespace::enter(config, paths);
@@ -107,7 +107,7 @@ fn run(config: &Config, paths: &Paths, program: &Path) -> Result<()> {
         let mut exit = exit;
         tokio::select! {
             status = &mut exit => return judge(status, paths),
-            () = asked_to_end() => {}
+            () = termination_signal() => {}
             _ = launcher_gone, if !config.detached => {}
         }
         drop(lifeline);
@@ -128,7 +128,7 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
     let mut server = Command::new(program);
     server.args([SUBCOMMAND, INSIDE]).stdin(Stdio::piped()).stdout(Stdio::inherit()).stderr(log);
     let spawn = move || {
-        unshare(CloneFlags::CLONE_NEWPID).doing(|| "make a PID namespace")?;
+        unshare(CloneFlags::CLONE_NEWPID).doing(|| "create a PID namespace")?;
         server.spawn().doing(|| "start the cluster's server")
     };
     // The namespace is for children of the thread that made it, which can start no other thread then.
@@ -136,7 +136,7 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
     spawned.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-async fn asked_to_end() {
+async fn termination_signal() {
     let (Ok(mut terminate), Ok(mut interrupt)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
         return std::future::pending().await;
@@ -156,9 +156,9 @@ fn judge(exit: Exit, paths: &Paths) -> Result<()> {
     }
     let how = match (status.code(), status.signal()) {
         (_, Some(signal)) => format!("was killed by signal {signal}"),
-        (code, None) => format!("ended with exit code {}", code.unwrap_or_default()),
+        (code, None) => format!("exited with code {}", code.unwrap_or_default()),
     };
-    Err(Error::Died { how, last_words: last_words(&paths.log(), LAST_WORDS) })
+    Err(Error::Died { how, last_words: last_words(&paths.log(), LOG_TAIL_LINES) })
 }
 
 fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<()> {

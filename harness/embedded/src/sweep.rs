@@ -58,7 +58,7 @@ pub(crate) fn empty_directory(paths: &Paths) -> Vec<String> {
     others.filter_map(|path| removed(&path, remove(&path))).collect()
 }
 
-/// What to say of a removal that failed; one of what is gone did not.
+/// The error message of a failed removal. A missing path is not a failure.
 fn removed(path: &Path, result: std::io::Result<()>) -> Option<String> {
     let error = result.err().filter(|error| error.kind() != ErrorKind::NotFound)?;
     Some(format!("remove {}: {error}", path.display()))
@@ -73,11 +73,11 @@ fn end_processes(paths: &Paths) -> Option<String> {
             return None;
         }
         if start.elapsed() > DEADLINE {
-            return Some(format!("processes {processes:?} do not end"));
+            return Some(format!("processes {processes:?} do not exit"));
         }
         thaw(paths);
         for pid in processes {
-            // One that is gone by now is as wanted.
+            // The process may have exited already.
             let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
         }
         std::thread::sleep(POLL);
@@ -109,7 +109,7 @@ fn processes_of(paths: &Paths) -> BTreeSet<i32> {
     found
 }
 
-/// Processes in another mount namespace than ours that have something of `directory` mounted.
+/// Processes in another mount namespace than this process's that have something of `directory` mounted.
 fn processes_with_mounts(directory: &Path) -> Vec<i32> {
     let namespace = |pid: &str| fs::read_link(format!("/proc/{pid}/ns/mnt")).ok();
     let own = namespace("self");
@@ -122,16 +122,16 @@ fn processes_with_mounts(directory: &Path) -> Vec<i32> {
         if Some(&other) == own.as_ref() {
             continue;
         }
-        let ours = match seen.iter().find(|(namespace, _)| *namespace == other) {
-            Some((_, ours)) => *ours,
+        let has_mount = match seen.iter().find(|(namespace, _)| *namespace == other) {
+            Some((_, has_mount)) => *has_mount,
             None => {
                 let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();
-                let ours = mentions(&mounts, directory);
-                seen.push((other, ours));
-                ours
+                let has_mount = mentions(&mounts, directory);
+                seen.push((other, has_mount));
+                has_mount
             }
         };
-        if ours {
+        if has_mount {
             found.push(pid);
         }
     }
@@ -143,7 +143,7 @@ fn mentions(mountinfo: &str, directory: &Path) -> bool {
     mountinfo.contains(&format!("{}/", directory.display()))
 }
 
-/// A zombie is dead, and is its parent's business.
+/// A zombie is already dead; its parent reaps it.
 fn is_zombie(pid: i32) -> bool {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     // The name, in parentheses, may contain anything.
@@ -239,7 +239,7 @@ mod tests {
 41 22 0:31 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw";
 
     #[test]
-    fn mounts_of_a_cluster_are_told_from_those_of_others() {
+    fn mounts_of_other_clusters_are_not_matched() {
         let mounts = MOUNTS.replace("]  /", "] /");
         let below = mounts_below(&mounts, Path::new("/state/clusters/a"));
         let expected = ["/state/clusters/a/network/cluster", "/state/clusters/a/nodes/pod one"];

@@ -1,4 +1,5 @@
-//! The user namespace of a cluster that root starts: root in a pod, and whoever leaves one, is nobody on the machine.
+//! The user namespace of a cluster that root starts: root in a pod, or a process that escapes from one, is unprivileged
+//! on the host.
 //!
 //! The supervisor enters it once everything is done that only the machine's root can do. The cluster's directory and its control
 //! groups then belong to the ids of the namespace. Clusters of ordinary users have theirs from [`crate::rootless`].
@@ -19,8 +20,8 @@ use crate::config::{CGROUP_PARENT, Config, Paths, clusters_in};
 use crate::error::{Doing, Error, Result};
 use crate::sweep::{cgroup_mounts, own_mounts};
 
-/// The machine's id of root in a cluster. Whatever id a pod may have has its own from there on: the upper half of all ids, which
-/// systemd's list of ranges (<https://systemd.io/UIDS-GIDS>) leaves to nobody.
+/// The host id of a cluster's root. Pod ids are mapped from there on: the upper half of all ids, which systemd's list
+/// of ranges (<https://systemd.io/UIDS-GIDS>) leaves unassigned.
 const FIRST: u32 = 1 << 31;
 const COUNT: u32 = u32::MAX - FIRST;
 
@@ -31,9 +32,9 @@ const PROGRAM: &str = "program";
 /// it owns and is in.
 const SUPERVISORS: &str = "supervisors";
 
-/// Whether a cluster should have one: it is started by the machine's root, and may not reach the machine.
+/// Whether a cluster should have a user namespace: the host's root starts it, without host access.
 ///
-/// Root within a container's user namespace is nobody's root already, and has no other ids to give.
+/// Root in a container's user namespace is already unprivileged, and has no other ids to map.
 pub(crate) fn is_wanted(config: &Config) -> bool {
     let map = fs::read_to_string("/proc/self/uid_map").unwrap_or_default();
     geteuid().is_root() && !config.host_access && has_all_ids(&map)
@@ -46,7 +47,7 @@ fn has_all_ids(uid_map: &str) -> bool {
 /// Lets this process, which must have one thread, go on as root of a new user namespace. Returns this program as it is reached from
 /// there, and lets `config` name it so.
 pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
-    // Whatever root's is: the cluster has to reach what is made here.
+    // Regardless of root's umask, the cluster must be able to access the files created here.
     umask(Mode::from_bits_truncate(0o022));
     give_directories(config, paths)?;
     // A cluster that ends at this moment removes the groups that all share, while they are empty.
@@ -84,15 +85,15 @@ fn give_cgroups(paths: &Paths) -> Result<()> {
             Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
                 continue;
             }
-            Err(error) => return Err(error).doing(|| format!("make {}", cluster.display())),
+            Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
         }
         if mount.join("cgroup.controllers").exists() {
-            // Controllers that version 1 has, or that are there already, cannot be had.
+            // This fails for controllers that cgroup v1 holds or that are already enabled.
             for controller in ["+cpu", "+memory", "+pids"] {
                 let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
             }
             let own = all.join(SUPERVISORS);
-            fs::create_dir_all(&own).doing(|| format!("make {}", own.display()))?;
+            fs::create_dir_all(&own).doing(|| format!("create {}", own.display()))?;
             fs::write(own.join("cgroup.procs"), "0").doing(|| format!("join {}", own.display()))?;
         }
         for group in [&all, &cluster] {
@@ -110,7 +111,7 @@ fn give_cgroup(group: &Path) -> std::io::Result<()> {
             _ => {}
         }
     }
-    // Version 1 has groups begin without processors and memory, and lets nobody in until they have some.
+    // In cgroup v1 a new cpuset has no CPUs or memory nodes, and accepts no process until it has some.
     for file in ["cpuset.cpus", "cpuset.mems"] {
         let (own, above) = (group.join(file), group.join("..").join(file));
         if fs::read_to_string(&own).is_ok_and(|value| value.trim().is_empty())
@@ -134,7 +135,7 @@ pub(crate) fn remove_cgroups() {
 /// Makes mounts for this process and its children only, by which they reach the state directory and, in it, this program:
 /// either may lie where only root can enter. Returns where the program is then.
 fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
-    let what = || "show the cluster its files";
+    let what = || "mount the cluster's files";
     let none = None::<&str>;
     let state_dir = fs::canonicalize(state_dir).doing(what)?;
     let program = state_dir.join(PROGRAM);
@@ -160,7 +161,7 @@ fn is_closed(directory: &Path) -> bool {
 /// Enters a new user namespace, as its root. It has the users and groups of these maps, see user_namespaces(7). This process must have
 /// one thread.
 pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
-    let what = || "make a user namespace";
+    let what = || "create a user namespace";
     let refused = |reason: String| Error::UserNamespaceForbidden { reason, is_root: true, has_apparmor: false };
     // Only a process outside of the namespace may write which ids it has.
     let id = std::process::id();

@@ -50,7 +50,7 @@ struct Stage {
     known: Known,
 }
 
-/// The error of a launch that failed is that of all replays: nobody tries again.
+/// A failed launch is not retried: all replays get its error.
 type Launched = Option<Result<Cluster, String>>;
 
 struct Cluster {

@@ -1,4 +1,4 @@
-//! Clusters come and go, in order or not, and leave nothing: needs root, `runc` and `nft`.
+//! Clusters start and stop, cleanly or not, and leave nothing behind: needs root, `runc` and `nft`.
 //!
 //! Not an ordinary test harness, because the server is this program started again.
 
@@ -56,7 +56,7 @@ fn trials() -> Vec<Trial> {
         trial("a_taken_port_is_refused", a_taken_port_is_refused),
         trial("a_full_disk_is_refused", a_full_disk_is_refused),
         trial("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
-        trial("root_in_a_pod_is_nobody_on_the_machine", root_in_a_pod_is_nobody_on_the_machine),
+        trial("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host),
         trial("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing),
         trial("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
     ]
@@ -124,14 +124,14 @@ async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
 async fn a_privileged_pod_reaches_nothing_of_the_machine() -> Outcome {
     let sandbox = Sandbox::new()?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
-    let said = pods::finish(
+    let printed = pods::finish(
         cluster.kubeconfig(),
         "test -e /host/etc/passwd && echo files; ln -s /etc /settings/..2 2>/dev/null && echo links; \
          mount -t tmpfs none /mnt 2>/dev/null && echo mounts; cat /settings/text",
     )
     .await?;
     cluster.stop(DEADLINE).await?;
-    if said == "first" { Ok(()) } else { Err(format!("the pod said {said:?}").into()) }
+    if printed == "first" { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
 }
 
 async fn scripts_for_busybox_run() -> Outcome {
@@ -144,10 +144,10 @@ async fn scripts_for_busybox_run() -> Outcome {
         for command in $(busybox --list); do command -v "$command" > /dev/null || echo "no $command"; done
         sysctl -w vm.no_such_key=1 2> /dev/null && echo "any key"
         sysctl -w vm.max_map_count=262145 2> /dev/null"#;
-    let said = pods::finish(cluster.kubeconfig(), script).await?;
+    let printed = pods::finish(cluster.kubeconfig(), script).await?;
     cluster.stop(DEADLINE).await?;
-    let is_right = said == "sh\nvm.max_map_count = 262145\n" && setting()? == before;
-    if is_right { Ok(()) } else { Err(format!("the pod said {said:?}").into()) }
+    let is_right = printed == "sh\nvm.max_map_count = 262145\n" && setting()? == before;
+    if is_right { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
 }
 
 async fn sigterm_ends_a_cluster_in_order() -> Outcome {
@@ -163,7 +163,7 @@ async fn the_end_of_the_launcher_ends_the_cluster() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
-    // As when the process ends: the pipes close, and nobody waits.
+    // As when the launcher exits: the pipes close, and nothing waits for the cluster.
     drop(cluster);
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
@@ -301,7 +301,7 @@ async fn of_two_racing_starts_one_wins() -> Outcome {
         (Err(a), Err(b)) => return Err(format!("both lost: {a}; {b}").into()),
     };
     if loser != (Error::Running { id: "a".into() }) {
-        return Err(format!("the loser was told {loser}").into());
+        return Err(format!("the losing launch failed with {loser}").into());
     }
     Client::new(winner.admin_socket()).info().await?;
     winner.stop(DEADLINE).await?;
@@ -364,7 +364,7 @@ async fn a_wrong_configuration_is_refused() -> Outcome {
     }
 }
 
-async fn root_in_a_pod_is_nobody_on_the_machine() -> Outcome {
+async fn root_in_a_pod_is_unprivileged_on_the_host() -> Outcome {
     let sandbox = Sandbox::new()?;
     for (host_access, expected) in [(false, "0 2147483648 2147483647"), (true, "0 0 4294967295")] {
         let cluster = launch(Config { host_access, ..sandbox.config("a") }, DEADLINE).await?;
@@ -377,7 +377,8 @@ async fn root_in_a_pod_is_nobody_on_the_machine() -> Outcome {
     Ok(())
 }
 
-/// Started again as the user, with the state directory: says what a pod of root sees, then lets a killed cluster be cleaned up.
+/// The argument that reruns this program as an ordinary user: it prints a root pod's uid map, then cleans up a killed
+/// cluster.
 const AS_USER: &str = "as-ordinary-user";
 
 async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
@@ -386,12 +387,12 @@ async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
     let user = OrdinaryUser::at_home_in(&sandbox.state_dir())?;
     let mut command = user.command(&std::env::current_exe()?)?;
     let output = command.arg(AS_USER).env("GAUNTLET_STATE_DIR", user.home().join("state")).output()?;
-    let said = String::from_utf8_lossy(&output.stdout);
+    let printed = String::from_utf8_lossy(&output.stdout);
     let expected = format!("0 {FIRST_SUBORDINATE} 65536");
-    if output.status.success() && said.split_whitespace().collect::<Vec<_>>().join(" ") == expected {
+    if output.status.success() && printed.split_whitespace().collect::<Vec<_>>().join(" ") == expected {
         return Ok(());
     }
-    Err(format!("it said {said:?} and {:?}", String::from_utf8_lossy(&output.stderr)).into())
+    Err(format!("it printed {printed:?} and {:?}", String::from_utf8_lossy(&output.stderr)).into())
 }
 
 async fn as_ordinary_user() -> Outcome {

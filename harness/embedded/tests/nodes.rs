@@ -23,7 +23,7 @@ const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/default/deployments";
 const SLICES: &str = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices";
 const NODE: &str = "/api/v1/nodes/node-1";
 
-/// So that nobody waits long for a node to count as lost.
+/// Short, so that tests do not wait long for a node to count as lost.
 const GRACE_SECONDS: u32 = 5;
 const POLL: Duration = Duration::from_millis(50);
 
@@ -39,7 +39,7 @@ fn main() {
     libtest_mimic::run(&arguments, trials).exit();
 }
 
-fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(Lab) -> F) -> Trial {
+fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(TestContext) -> F) -> Trial {
     live_test::trial(name, move || {
         live_test::require_root();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -50,14 +50,14 @@ fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(Lab) -> F) 
                 ..Config { nodes: Config::new("a", 3).nodes, ..sandbox.config("a") }
             };
             let cluster = launch(config, DEADLINE).await?;
-            let lab = Lab {
+            let ctx = TestContext {
                 client: Client::new(cluster.kubeconfig()).await?,
                 root: root_of(&sandbox, &cluster),
                 admin: admin::Client::new(cluster.admin_socket()),
             };
             // Pods that only prefer it would go to a node that is ready sooner.
-            lab.node_is("True", &[]).await?;
-            let outcome = test(lab).await;
+            ctx.node_is("True", &[]).await?;
+            let outcome = test(ctx).await;
             cluster.stop(DEADLINE).await?;
             outcome
         })
@@ -70,14 +70,14 @@ fn root_of(sandbox: &Sandbox, cluster: &Handle) -> PathBuf {
     PathBuf::from(format!("/proc/{}/root{}", cluster.info().pid, pods.display()))
 }
 
-struct Lab {
+struct TestContext {
     client: Client,
     root: PathBuf,
     admin: admin::Client,
 }
 
-impl Lab {
-    /// What `find` makes of an object or a list, as soon as it makes something of it.
+impl TestContext {
+    /// Polls an object or list until `find` returns a value.
     async fn until<T>(&self, what: &str, path: &str, find: impl Fn(&Value) -> Option<T>) -> Result<T, Failed> {
         let mut last = Value::Null;
         let found = async {
@@ -149,7 +149,7 @@ fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
     if holds { Ok(()) } else { Err(otherwise.into().into()) }
 }
 
-/// Rather on node-1 than elsewhere, and gone from there a second after it is lost.
+/// A pod template that prefers node-1 and is evicted a second after the node is lost.
 fn template(app: &str) -> Value {
     let term = json!({"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["node-1"]}]});
     let tolerated = |key: &str| {
@@ -189,29 +189,29 @@ fn redis_pod(name: &str, node: &str) -> Value {
 
 const LOST: [(&str, &str); 2] = [("unreachable", "NoSchedule"), ("unreachable", "NoExecute")];
 
-async fn pods_move_or_stay(lab: Lab) -> Outcome {
+async fn pods_move_or_stay(ctx: TestContext) -> Outcome {
     let service = json!({"metadata": {"name": "web"}, "spec": {"clusterIP": "None", "selector": {"app": "web"},
         "ports": [{"port": 80}]}});
-    lab.client.post("/api/v1/namespaces/default/services", service).await?;
+    ctx.client.post("/api/v1/namespaces/default/services", service).await?;
     let mut deployment = workload("app");
     deployment["spec"].as_object_mut().map(|spec| spec.remove("serviceName"));
-    lab.client.post(DEPLOYMENTS, deployment).await?;
+    ctx.client.post(DEPLOYMENTS, deployment).await?;
     for set in ["web", "db"] {
-        lab.client.post(SETS, workload(set)).await?;
+        ctx.client.post(SETS, workload(set)).await?;
     }
     let on_node_1 = |pod: &Value| is_ready(pod) && text(pod, "/spec/nodeName") == "node-1";
-    let web = lab.pod("web-0 to run", "web-0", on_node_1).await?;
-    let db = lab.pod("db-0 to run", "db-0", on_node_1).await?;
-    let app = lab
+    let web = ctx.pod("web-0 to run", "web-0", on_node_1).await?;
+    let db = ctx.pod("db-0 to run", "db-0", on_node_1).await?;
+    let app = ctx
         .until("the Deployment's pod to run", PODS, |list| {
             let mut items = list["items"].as_array()?.iter();
             items.find(|pod| text(pod, "/metadata/labels/app") == "app" && on_node_1(pod)).cloned()
         })
         .await?;
 
-    lab.admin.stop_node("node-1").await?;
-    lab.node_is("Unknown", &LOST).await?;
-    lab.pod("web-0 to be called unready", "web-0", |pod| !is_ready(pod)).await?;
+    ctx.admin.stop_node("node-1").await?;
+    ctx.node_is("Unknown", &LOST).await?;
+    ctx.pod("web-0 to be called unready", "web-0", |pod| !is_ready(pod)).await?;
     let unready = |list: &Value| {
         let slices = list["items"].as_array()?.iter();
         let web = slices.filter(|slice| text(slice, "/metadata/labels/kubernetes.io~1service-name") == "web");
@@ -219,10 +219,10 @@ async fn pods_move_or_stay(lab: Lab) -> Outcome {
             web.flat_map(|slice| slice["endpoints"].as_array().into_iter().flatten()).collect();
         (!endpoints.is_empty() && endpoints.iter().all(|e| e["conditions"]["ready"] == false)).then_some(())
     };
-    lab.until("the Service to have no ready endpoint", SLICES, unready).await?;
+    ctx.until("the Service to have no ready endpoint", SLICES, unready).await?;
 
-    // A Deployment replaces what is on its way out; a StatefulSet does not, as long as nobody knows that it is dead.
-    lab.until("a replacement of the Deployment's pod", PODS, |list| {
+    // A Deployment replaces a terminating pod; a StatefulSet does not until the pod is known to be dead.
+    ctx.until("a replacement of the Deployment's pod", PODS, |list| {
         let items = list["items"].as_array()?;
         let apps = || items.iter().filter(|pod| text(pod, "/metadata/labels/app") == "app");
         let old = apps().any(|pod| pod["metadata"]["uid"] == app["metadata"]["uid"] && is_deleting(pod));
@@ -233,131 +233,134 @@ async fn pods_move_or_stay(lab: Lab) -> Outcome {
         let uid = old["metadata"]["uid"].clone();
         move |pod: &Value| pod["metadata"]["uid"] == uid && is_deleting(pod)
     };
-    lab.pod("web-0 to be terminating", "web-0", stays(&web)).await?;
-    lab.pod("db-0 to be terminating", "db-0", stays(&db)).await?;
+    ctx.pod("web-0 to be terminating", "web-0", stays(&web)).await?;
+    ctx.pod("db-0 to be terminating", "db-0", stays(&db)).await?;
 
-    // Whoever deletes it by force says that it is dead; so does who declares the node out of service.
+    // A force deletion declares the pod dead; so does the out-of-service taint on its node.
     let elsewhere = |pod: &Value| is_ready(pod) && text(pod, "/spec/nodeName") != "node-1";
-    lab.client.delete(&format!("{PODS}/web-0?gracePeriodSeconds=0")).await?;
-    lab.pod("a successor of web-0", "web-0", elsewhere).await?;
-    lab.pod("db-0 to be terminating still", "db-0", stays(&db)).await?;
-    let mut taints = lab.client.get(NODE).await?["spec"]["taints"].clone();
+    ctx.client.delete(&format!("{PODS}/web-0?gracePeriodSeconds=0")).await?;
+    ctx.pod("a successor of web-0", "web-0", elsewhere).await?;
+    ctx.pod("db-0 to be terminating still", "db-0", stays(&db)).await?;
+    let mut taints = ctx.client.get(NODE).await?["spec"]["taints"].clone();
     let out = json!({"key": "node.kubernetes.io/out-of-service", "value": "nodeshutdown", "effect": "NoExecute"});
     taints.as_array_mut().ok_or("no taints")?.push(out);
-    lab.client.patch(NODE, json!({"spec": {"taints": taints}})).await?;
-    lab.pod("a successor of db-0", "db-0", elsewhere).await?;
-    lab.client.patch(NODE, json!({"spec": {"taints": null}})).await?;
+    ctx.client.patch(NODE, json!({"spec": {"taints": taints}})).await?;
+    ctx.pod("a successor of db-0", "db-0", elsewhere).await?;
+    ctx.client.patch(NODE, json!({"spec": {"taints": null}})).await?;
 
-    lab.admin.return_node("node-1").await?;
-    lab.node_is("True", &[]).await?;
-    lab.until("the Deployment's old pod to be gone", PODS, |list| {
+    ctx.admin.return_node("node-1").await?;
+    ctx.node_is("True", &[]).await?;
+    ctx.until("the Deployment's old pod to be gone", PODS, |list| {
         let mut items = list["items"].as_array()?.iter();
         items.all(|pod| pod["metadata"]["uid"] != app["metadata"]["uid"]).then_some(())
     })
     .await?;
     let left: Vec<bool> =
-        [&web, &db, &app].map(|pod| lab.root.join(text(pod, "/metadata/uid")).exists()).into_iter().collect();
+        [&web, &db, &app].map(|pod| ctx.root.join(text(pod, "/metadata/uid")).exists()).into_iter().collect();
     check(left.iter().all(|left| !left), format!("files of web-0, db-0 and the Deployment's pod are left: {left:?}"))
 }
 
-async fn pods_are_started_anew(lab: Lab) -> Outcome {
-    lab.client.post(PODS, noting_pod()).await?;
-    lab.client.post(PODS, redis_pod("caller", "node-2")).await?;
-    lab.client.post(PODS, redis_pod("called", "node-1")).await?;
-    let before = lab.pod("the pod to run", "noting", is_ready).await?;
-    lab.pod("the caller to run", "caller", is_ready).await?;
-    let called = lab.pod("the called to run", "called", is_ready).await?;
-    check(lab.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other")?;
-    lab.until("a run to be noted", PODS, |_| (lab.lines(&before, "disk/runs") == 1).then_some(())).await?;
+async fn pods_are_started_anew(ctx: TestContext) -> Outcome {
+    ctx.client.post(PODS, noting_pod()).await?;
+    ctx.client.post(PODS, redis_pod("caller", "node-2")).await?;
+    ctx.client.post(PODS, redis_pod("called", "node-1")).await?;
+    let before = ctx.pod("the pod to run", "noting", is_ready).await?;
+    ctx.pod("the caller to run", "caller", is_ready).await?;
+    let called = ctx.pod("the called to run", "called", is_ready).await?;
+    check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other")?;
+    ctx.until("a run to be noted", PODS, |_| (ctx.lines(&before, "disk/runs") == 1).then_some(())).await?;
 
-    lab.admin.stop_node("node-1").await?;
+    ctx.admin.stop_node("node-1").await?;
     // Before the node's controller notices.
-    let now = lab.pod("the pod's object", "noting", |_| true).await?;
-    check(now["status"] == before["status"], "somebody says that the pod is dead")?;
-    let beats = lab.lines(&before, "disk/beats");
-    check(lab.dial("caller", &called).await? == DialResult::Timeout, "a dead pod is heard of")?;
-    check(lab.lines(&before, "disk/beats") == beats, "a dead container goes on")?;
-    check(lab.client.get(&format!("{PODS}/noting/log")).await.is_err(), "a kubelet without power serves logs")?;
+    let now = ctx.pod("the pod's object", "noting", |_| true).await?;
+    check(now["status"] == before["status"], "the pod's status changed although its node is off")?;
+    let beats = ctx.lines(&before, "disk/beats");
+    check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a dead pod responds")?;
+    check(ctx.lines(&before, "disk/beats") == beats, "a dead container goes on")?;
+    check(ctx.client.get(&format!("{PODS}/noting/log")).await.is_err(), "a kubelet without power serves logs")?;
 
-    lab.admin.return_node("node-1").await?;
+    ctx.admin.return_node("node-1").await?;
     let restarts = |pod: &Value| pod["status"]["containerStatuses"][0]["restartCount"] == 1;
-    let after = lab.pod("the pod to run anew", "noting", |pod| is_ready(pod) && restarts(pod)).await?;
+    let after = ctx.pod("the pod to run anew", "noting", |pod| is_ready(pod) && restarts(pod)).await?;
     check(after["metadata"]["uid"] == before["metadata"]["uid"], "it is another pod")?;
     let last = &after["status"]["containerStatuses"][0]["lastState"]["terminated"];
     check(last["exitCode"] == 255 && last["reason"] == "Unknown", format!("the end of the first run is {last}"))?;
-    lab.until("another run to be noted", PODS, |_| (lab.lines(&after, "disk/runs") == 2).then_some(())).await?;
-    check(lab.lines(&after, "memory/runs") == 1, "memory was not lost, or not written again")?;
-    let called = lab.pod("the called to run anew", "called", |pod| is_ready(pod) && restarts(pod)).await?;
-    check(lab.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
+    ctx.until("another run to be noted", PODS, |_| (ctx.lines(&after, "disk/runs") == 2).then_some(())).await?;
+    check(ctx.lines(&after, "memory/runs") == 1, "memory was not lost, or not written again")?;
+    let called = ctx.pod("the called to run anew", "called", |pod| is_ready(pod) && restarts(pod)).await?;
+    check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
 }
 
-async fn pods_go_on(lab: Lab) -> Outcome {
-    lab.client.post(PODS, noting_pod()).await?;
-    lab.client.post(PODS, redis_pod("caller", "node-2")).await?;
-    lab.client.post(PODS, redis_pod("called", "node-1")).await?;
-    let before = lab.pod("the pod to run", "noting", is_ready).await?;
-    lab.pod("the caller to run", "caller", is_ready).await?;
-    let called = lab.pod("the called to run", "called", is_ready).await?;
-    lab.until("a beat", PODS, |_| (lab.lines(&before, "disk/beats") > 0).then_some(())).await?;
+async fn pods_go_on(ctx: TestContext) -> Outcome {
+    ctx.client.post(PODS, noting_pod()).await?;
+    ctx.client.post(PODS, redis_pod("caller", "node-2")).await?;
+    ctx.client.post(PODS, redis_pod("called", "node-1")).await?;
+    let before = ctx.pod("the pod to run", "noting", is_ready).await?;
+    ctx.pod("the caller to run", "caller", is_ready).await?;
+    let called = ctx.pod("the called to run", "called", is_ready).await?;
+    ctx.until("a beat", PODS, |_| (ctx.lines(&before, "disk/beats") > 0).then_some(())).await?;
 
-    lab.admin.freeze_node("node-1").await?;
-    let beats = lab.lines(&before, "disk/beats");
-    check(lab.dial("caller", &called).await? == DialResult::Timeout, "a pod that stands still is heard of")?;
-    lab.node_is("Unknown", &LOST).await?;
-    lab.pod("the pod to be called unready", "noting", |pod| !is_ready(pod)).await?;
-    check(lab.lines(&before, "disk/beats") == beats, "a container that stands still goes on")?;
+    ctx.admin.freeze_node("node-1").await?;
+    let beats = ctx.lines(&before, "disk/beats");
+    check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a frozen pod responds")?;
+    ctx.node_is("Unknown", &LOST).await?;
+    ctx.pod("the pod to be called unready", "noting", |pod| !is_ready(pod)).await?;
+    check(ctx.lines(&before, "disk/beats") == beats, "a frozen container keeps running")?;
 
-    lab.admin.return_node("node-1").await?;
-    lab.node_is("True", &[]).await?;
-    let after = lab.pod("the pod to be called ready again", "noting", is_ready).await?;
+    ctx.admin.return_node("node-1").await?;
+    ctx.node_is("True", &[]).await?;
+    let after = ctx.pod("the pod to be called ready again", "noting", is_ready).await?;
     let containers = |pod: &Value| pod["status"]["containerStatuses"][0]["containerID"].clone();
     check(containers(&after) == containers(&before), "it is another container")?;
-    lab.until("the next beat", PODS, |_| (lab.lines(&before, "disk/beats") > beats).then_some(())).await?;
-    let called = lab.pod("the called to be ready again", "called", is_ready).await?;
-    check(lab.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
+    ctx.until("the next beat", PODS, |_| (ctx.lines(&before, "disk/beats") > beats).then_some(())).await?;
+    let called = ctx.pod("the called to be ready again", "called", is_ready).await?;
+    check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
 }
 
-async fn pods_run_on_alone(lab: Lab) -> Outcome {
-    lab.client.post(PODS, noting_pod()).await?;
+async fn pods_run_on_alone(ctx: TestContext) -> Outcome {
+    ctx.client.post(PODS, noting_pod()).await?;
     for (name, node) in [("caller", "node-2"), ("called", "node-1"), ("neighbour", "node-1")] {
-        lab.client.post(PODS, redis_pod(name, node)).await?;
+        ctx.client.post(PODS, redis_pod(name, node)).await?;
     }
     let mut deployment = workload("app");
     deployment["spec"].as_object_mut().map(|spec| spec.remove("serviceName"));
-    lab.client.post(DEPLOYMENTS, deployment).await?;
-    let before = lab.pod("the pod to run", "noting", is_ready).await?;
-    let caller = lab.pod("the caller to run", "caller", is_ready).await?;
-    let called = lab.pod("the called to run", "called", is_ready).await?;
-    lab.pod("its neighbour to run", "neighbour", is_ready).await?;
+    ctx.client.post(DEPLOYMENTS, deployment).await?;
+    let before = ctx.pod("the pod to run", "noting", is_ready).await?;
+    let caller = ctx.pod("the caller to run", "caller", is_ready).await?;
+    let called = ctx.pod("the called to run", "called", is_ready).await?;
+    ctx.pod("its neighbour to run", "neighbour", is_ready).await?;
     let of_app = |pod: &&Value| text(pod, "/metadata/labels/app") == "app" && is_ready(pod);
-    let app = lab.until("the Deployment's pod", PODS, |list| list["items"].as_array()?.iter().find(of_app).cloned());
+    let app = ctx.until("the Deployment's pod", PODS, |list| list["items"].as_array()?.iter().find(of_app).cloned());
     let app = app.await?;
     check(text(&app, "/spec/nodeName") == "node-1", "the Deployment's pod is on another node")?;
 
-    lab.admin.disconnect_node("node-1").await?;
+    ctx.admin.disconnect_node("node-1").await?;
     let api = "10.96.0.1:443".parse()?;
     let dial = |from: &str, to| Dial { namespace: "default".into(), pod: from.into(), to, within_ms: 1500 };
-    check(lab.dial("caller", &called).await? == DialResult::Timeout, "a pod that is cut off is heard of")?;
-    check(lab.dial("called", &caller).await? == DialResult::Timeout, "a pod that is cut off reaches others")?;
-    check(lab.admin.dial(dial("called", api)).await? == DialResult::Timeout, "a pod that is cut off reaches the API")?;
-    check(lab.admin.dial(dial("caller", api)).await? == DialResult::Open, "others do not reach the API any more")?;
-    check(lab.dial("neighbour", &called).await? == DialResult::Open, "pods of the node do not reach each other")?;
-    lab.node_is("Unknown", &LOST).await?;
-    let beats = lab.lines(&before, "disk/beats");
+    check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a pod that is cut off responds")?;
+    check(ctx.dial("called", &caller).await? == DialResult::Timeout, "a pod that is cut off reaches others")?;
+    check(ctx.admin.dial(dial("called", api)).await? == DialResult::Timeout, "a pod that is cut off reaches the API")?;
+    check(ctx.admin.dial(dial("caller", api)).await? == DialResult::Open, "others do not reach the API any more")?;
+    check(ctx.dial("neighbour", &called).await? == DialResult::Open, "pods of the node do not reach each other")?;
+    ctx.node_is("Unknown", &LOST).await?;
+    let beats = ctx.lines(&before, "disk/beats");
     let replaced = |pod: &&Value| of_app(pod) && pod["metadata"]["uid"] != app["metadata"]["uid"];
-    lab.until("a replacement", PODS, |list| list["items"].as_array()?.iter().find(replaced).map(drop)).await?;
-    lab.until("the next beat", PODS, |_| (lab.lines(&before, "disk/beats") > beats).then_some(())).await?;
-    check(lab.root.join(text(&app, "/metadata/uid")).exists(), "the old pod has ended although nobody could tell it")?;
+    ctx.until("a replacement", PODS, |list| list["items"].as_array()?.iter().find(replaced).map(drop)).await?;
+    ctx.until("the next beat", PODS, |_| (ctx.lines(&before, "disk/beats") > beats).then_some(())).await?;
+    check(
+        ctx.root.join(text(&app, "/metadata/uid")).exists(),
+        "the old pod was removed although its node is disconnected",
+    )?;
 
-    lab.admin.return_node("node-1").await?;
-    lab.node_is("True", &[]).await?;
+    ctx.admin.return_node("node-1").await?;
+    ctx.node_is("True", &[]).await?;
     let is_old = |pod: &Value| pod["metadata"]["uid"] == app["metadata"]["uid"];
-    lab.until("the old pod to be gone", PODS, |list| (!list["items"].as_array()?.iter().any(is_old)).then_some(()))
+    ctx.until("the old pod to be gone", PODS, |list| (!list["items"].as_array()?.iter().any(is_old)).then_some(()))
         .await?;
-    check(!lab.root.join(text(&app, "/metadata/uid")).exists(), "files of the old pod are left")?;
-    let after = lab.pod("the pod to be called ready again", "noting", is_ready).await?;
+    check(!ctx.root.join(text(&app, "/metadata/uid")).exists(), "files of the old pod are left")?;
+    let after = ctx.pod("the pod to be called ready again", "noting", is_ready).await?;
     let containers = |pod: &Value| pod["status"]["containerStatuses"][0]["containerID"].clone();
     check(containers(&after) == containers(&before), "it is another container")?;
-    check(lab.lines(&after, "disk/runs") == 1, "it was started again")?;
-    check(lab.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
+    check(ctx.lines(&after, "disk/runs") == 1, "it was started again")?;
+    check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
 }

@@ -1,4 +1,4 @@
-//! What controllers, the scheduler and node agents see of the API server.
+//! The in-process API server interface for controllers, the scheduler and kubelets.
 //!
 //! The calls go through the same admission, validation and defaulting as requests over the network; they are
 //! synchronous because everything is in memory. [`Store`] implements them too, without any of that, so that
@@ -14,7 +14,7 @@ use crate::status::{Result, Status};
 use crate::store::{Store, Watcher};
 use crate::timestamp;
 
-/// Who does something: the user for authorization, the manager for `managedFields`.
+/// The caller's identity: the user for authorization, the field manager for `managedFields`.
 #[derive(Clone, Debug)]
 pub struct Actor {
     pub user: String,
@@ -23,7 +23,7 @@ pub struct Actor {
 }
 
 impl Actor {
-    /// A part of the control plane, allowed everything.
+    /// A control plane component with full permissions.
     pub fn system(component: &str) -> Self {
         Self {
             user: format!("system:{component}"),
@@ -57,12 +57,12 @@ pub struct DeleteOptions {
 }
 
 impl DeleteOptions {
-    /// Remove now, only if this is still the object that was seen.
+    /// Immediate deletion, with the UID of `seen` as a precondition.
     pub fn now(seen: &Value) -> Self {
         Self { grace_period: Some(0), ..Self::of(seen) }
     }
 
-    /// Delete gracefully, only if this is still the object that was seen.
+    /// Graceful deletion, with the UID of `seen` as a precondition.
     pub fn of(seen: &Value) -> Self {
         let uid = Some(object::uid(seen).to_owned()).filter(|uid| !uid.is_empty());
         Self { preconditions: Preconditions { uid, resource_version: None }, ..Self::default() }
@@ -83,9 +83,9 @@ pub trait Api: Send + Sync {
 
     /// Reads, lets `change` edit, and writes, atomically: never conflicts.
     ///
-    /// `subresource` says what is taken from what `change` leaves: `""` all but the status; `"status"` the status only (of
-    /// Deployments the annotations too); `"binding"` a pod's `spec.nodeName`, once; `"finalize"` a Namespace's `spec`;
-    /// `"scale"` the replicas, of which `change` is shown a `Scale` by the API server.
+    /// `subresource` selects which edits are stored: `""` all but the status; `"status"` the status only (for
+    /// Deployments also the annotations); `"binding"` a pod's `spec.nodeName`, once; `"finalize"` a Namespace's `spec`;
+    /// `"scale"` the replicas, for which the API server passes a `Scale` to `change`.
     ///
     /// An error from `change` is returned and nothing is written. `change` must not call the API.
     fn modify(
@@ -98,7 +98,7 @@ pub trait Api: Send + Sync {
         change: &mut dyn FnMut(&mut Value) -> Result<()>,
     ) -> Result<Object>;
 
-    /// The object as it is afterwards; gone objects in their last state.
+    /// Returns the object after the request, or its last state if it was removed.
     fn delete(
         &self,
         actor: &Actor,
@@ -116,7 +116,7 @@ pub trait ApiExt: Api {
         self.get(resource, namespace, name).ok()
     }
 
-    /// Edits the status of an object that is still the one seen (by uid); one that is gone is no error.
+    /// Edits an object's status if its UID still matches `seen`. A deleted object is not an error.
     fn modify_status(
         &self,
         actor: &Actor,

@@ -1,5 +1,5 @@
-//! Delays that clusters have: how long each is follows from a seed, and those that pods have met are remembered, so that a failure can be
-//! traced to them.
+//! Simulated cluster delays. Durations are derived from a seed, and each pod's delays are recorded so that a failure
+//! can be traced to them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,24 +8,24 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-/// Draws times from a seed. The same seed and label always give the same one.
+/// Derives durations from a seed. The same seed and label always give the same duration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Draw {
     pub seed: u64,
 }
 
 impl Draw {
-    /// A time within these limits; all are as likely.
+    /// A uniformly distributed duration within these limits.
     pub fn evenly(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
         shortest + longest.saturating_sub(shortest).mul_f64(self.fraction(label))
     }
 
-    /// A time within these limits: a third of the way on average, as what most often is quick and sometimes takes long.
+    /// A duration within these limits, skewed towards the shortest: the mean is at a third of the range.
     pub fn mostly_short(self, label: &str, shortest: Duration, longest: Duration) -> Duration {
         shortest + longest.saturating_sub(shortest).mul_f64(self.fraction(label).powi(2))
     }
 
-    /// From 0 to 1.
+    /// A deterministic value from 0 to 1.
     fn fraction(self, label: &str) -> f64 {
         // FNV-1a over the label, then the finaliser of splitmix64: the standard hasher may change with its release.
         let hash = label
@@ -34,17 +34,17 @@ impl Draw {
         let z = (self.seed ^ hash).wrapping_add(0x9e37_79b9_7f4a_7c15);
         let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        // As many bits as a number of this kind holds.
+        // 53 bits: the precision of an `f64`.
         ((z ^ (z >> 31)) >> 11) as f64 / (1_u64 << 53) as f64
     }
 }
 
-/// Something that was late for a pod.
+/// A delay that affected a pod.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Delay {
     pub kind: DelayKind,
-    /// The image or the name that it is about.
+    /// The affected image or DNS name.
     pub of: String,
     pub ms: u64,
 }
@@ -54,21 +54,21 @@ pub struct Delay {
 pub enum DelayKind {
     /// A container waited until its image was on the node.
     ImagePull,
-    /// DNS answered with what it had found that long ago, and another answer would have been right.
+    /// DNS returned a stale cached answer of this age.
     DnsCache,
 }
 
 /// By namespace and name of the pod.
 type ByPod = BTreeMap<(String, String), Vec<Delay>>;
 
-/// The delays that pods have met. Cheap to clone: all clones are the same list.
+/// The delays that affected each pod. Cheap to clone: clones share the same data.
 #[derive(Clone, Debug, Default)]
 pub struct MetDelays {
     by_pod: Arc<Mutex<ByPod>>,
 }
 
 impl MetDelays {
-    /// Notes that a pod met a delay. Where it meets the same again, the longest counts.
+    /// Records a delay for a pod. If the same delay recurs, the longest duration is kept.
     pub fn note(&self, namespace: &str, pod: &str, delay: Delay) {
         let mut by_pod = self.by_pod.lock();
         let delays = by_pod.entry((namespace.to_owned(), pod.to_owned())).or_default();
@@ -78,7 +78,7 @@ impl MetDelays {
         }
     }
 
-    /// Those of a pod, in the order in which it met them.
+    /// A pod's delays, in order of first occurrence.
     pub fn of(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         self.by_pod.lock().get(&(namespace.to_owned(), pod.to_owned())).cloned().unwrap_or_default()
     }
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_mostly_short_takes_a_third_of_the_way_on_average() {
+    fn mostly_short_averages_a_third_of_the_range() {
         let longest = Duration::from_secs(1);
         let all = (0..1000).map(|n| Draw { seed: 7 }.mostly_short(&n.to_string(), Duration::ZERO, longest));
         let average = all.sum::<Duration>() / 1000;
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn of_the_same_delay_a_pod_has_the_longest() {
+    fn repeated_delays_keep_the_longest_duration() {
         let (met, delay) =
             (MetDelays::default(), |of: &str, ms| Delay { kind: DelayKind::DnsCache, of: of.into(), ms });
         for (of, ms) in [("db", 5), ("cache", 9), ("db", 7), ("db", 6)] {

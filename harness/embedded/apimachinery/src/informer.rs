@@ -1,4 +1,4 @@
-//! Keeps a view current: lists once, then follows the log; lists again when the log has moved on without us.
+//! Keeps a view current: lists once, then watches; relists when the watch has expired.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -33,10 +33,10 @@ impl Informer {
         }
     }
 
-    /// Brings `view` up to this moment and returns what changed.
+    /// Brings `view` up to date and returns the changes.
     ///
-    /// The view is consistent afterwards: whatever was written before an object that it shows is in it too. A single
-    /// pass cannot promise that, since an owner may be made after its resource was drained and a dependent before the
+    /// The view is consistent afterwards: it contains every write that precedes an object in it. A single pass cannot
+    /// guarantee that, since an owner may be created after its resource was drained and a dependent before the
     /// dependent's is; a pass that finds nothing new can.
     pub fn drain(&mut self, view: &mut View) -> Vec<Change> {
         let mut changes = Vec::new();
@@ -61,7 +61,7 @@ impl Informer {
         if waiting.is_empty() {
             return std::future::pending().await;
         }
-        // An expired watch is noticed again, and healed, by the drain that follows.
+        // The next drain detects an expired watch again and relists.
         if let ((resource, Ok(event)), _, _) = futures::future::select_all(waiting).await {
             changes.push(apply(view, resource, event));
         }
@@ -76,7 +76,7 @@ impl Follow {
                 Some(Ok(Some(event))) => changes.push(apply(view, &self.resource, event)),
                 Some(Err(_)) | None => match relist(api, &self.resource, view, changes) {
                     Ok(watcher) => self.watcher = Some(watcher),
-                    // Writers were faster than the list: once more.
+                    // The list's revision expired before the watch started: retry.
                     Err(status) if status.reason == "Expired" => {}
                     Err(status) => {
                         tracing::warn!(resource = %self.resource, %status, "cannot watch");
@@ -102,7 +102,7 @@ fn apply(view: &mut View, resource: &GroupResource, event: WatchEvent) -> Change
     }
 }
 
-/// Replaces what the view has of a resource by a fresh list; only differences count as changes.
+/// Replaces a resource's cached objects with a fresh list; only differences count as changes.
 fn relist(
     api: &Arc<dyn Api>,
     resource: &GroupResource,
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_there_is_reported_once_then_changes_only() {
+    fn existing_objects_are_reported_once_then_only_changes() {
         let store: Arc<Store> = Arc::default();
         create(&store, "a");
         let (mut view, mut informer) = (View::default(), Informer::new(Arc::new(store.clone()), vec![PODS]));

@@ -29,7 +29,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn percentages_round_as_asked() {
+    fn percentages_round_up_or_down() {
         for (value, total, up, expected) in [
             (json!(3), 7, true, Some(3)),
             (json!("50%"), 7, true, Some(4)),

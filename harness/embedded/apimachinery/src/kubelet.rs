@@ -1,4 +1,4 @@
-//! What the API server asks of the node that runs a pod.
+//! The kubelet interface that the API server calls for logs, exec, attach and port-forward.
 
 use std::pin::Pin;
 
@@ -35,14 +35,14 @@ pub struct ExecOptions {
     pub tty: bool,
 }
 
-/// A running command. Dropping it ends the command.
+/// A running command. Dropping the session terminates it.
 pub struct ExecSession {
     /// Dropping the sender closes standard input.
     pub stdin: Option<mpsc::Sender<Bytes>>,
     pub output: mpsc::Receiver<ExecOutput>,
     /// Columns and rows of the terminal.
     pub resize: Option<mpsc::Sender<(u16, u16)>>,
-    /// How the command ended: its exit code, or a failure to run it.
+    /// The command's exit code, or the error that prevented it from running.
     pub exit: oneshot::Receiver<Result<i32>>,
 }
 
@@ -64,10 +64,10 @@ pub trait Kubelet: Send + Sync {
 
     async fn exec(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession>;
 
-    /// The output of a container that runs, and its standard input where it has asked for one. Dropping the session lets it run on.
-    /// A container that has ended is an error.
+    /// Attaches to a running container's output, and to its stdin if it has one. Dropping the session leaves the
+    /// container running. Fails if the container has exited.
     async fn attach(&self, _pod: &Value, _options: ExecOptions) -> Result<ExecSession> {
-        Err(Status::internal("nobody can attach to containers of this node"))
+        Err(Status::internal("this node does not support attach"))
     }
 
     /// A connection to `port` inside the pod's network namespace.

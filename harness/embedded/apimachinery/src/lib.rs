@@ -1,18 +1,18 @@
-//! The vocabulary that every part of the embedded Kubernetes shares.
+//! Types and helpers shared by all components of the embedded Kubernetes.
 //!
 //! - [`resource`]: names of API resources and the built-in ones
 //! - [`object`]: objects as JSON values and access to their metadata
 //! - [`status`]: Kubernetes `Status` errors with their reasons and codes
 //! - [`selector`]: label and field selectors
-//! - [`placement`]: which nodes a pod may be on; [`pod_resources`]: what a pod asks for in total;
-//!   [`volume_match`]: which volume serves a claim; [`quota_usage`]: what objects count for in quotas
+//! - [`placement`]: which nodes a pod may run on; [`pod_resources`]: a pod's total requests and limits;
+//!   [`volume_match`]: matching volumes to claims; [`quota_usage`]: the quota usage of objects
 //! - [`quantity`], [`intstr`], [`timestamp`]: the scalar formats of the API
 //! - [`store`]: the log of revisions, with watches
-//! - [`view`], [`informer`]: what a part of the control plane knows of the cluster, and how it stays current
-//! - [`api`]: what controllers, the scheduler and node agents see of the API server
-//! - [`kubelet`]: what the API server asks of a node (logs, exec, port-forward)
-//! - [`recorder`]: Events worth reading
-//! - [`delays`]: how late some things are, and which pods have met that
+//! - [`view`], [`informer`]: a component's object cache, and the watches that keep it current
+//! - [`api`]: the in-process API server interface for controllers, the scheduler and kubelets
+//! - [`kubelet`]: the kubelet interface that the API server calls (logs, exec, port-forward)
+//! - [`recorder`]: the Event recorder
+//! - [`delays`]: simulated delays, and which pods they affected
 //!
 //! Everything here is synchronous and in memory, except waiting on a [`store::Watcher`].
 

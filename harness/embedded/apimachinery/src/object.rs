@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 /// A stored object. Cheap to clone; never changed in place.
 pub type Object = Arc<Value>;
 
-/// Where an object lives. `namespace` is empty for cluster-scoped objects.
+/// An object's namespace and name. `namespace` is empty for cluster-scoped objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ObjectKey {
     pub namespace: String,
@@ -163,12 +163,12 @@ pub fn controller_reference_to(owner: &Value) -> Value {
     })
 }
 
-/// `metadata` as a mutable map, made if it is missing.
+/// `metadata` as a mutable map, created if missing.
 pub fn metadata_mut(object: &mut Value) -> &mut Map<String, Value> {
     map_at_mut(object, &["metadata"])
 }
 
-/// The JSON object at a path of keys, made where it is missing; anything in the way that is no object is replaced.
+/// The JSON object at a path of keys, created if missing. Non-object values on the path are replaced.
 pub fn map_at_mut<'a>(object: &'a mut Value, path: &[&str]) -> &'a mut Map<String, Value> {
     let mut at = object;
     for key in path {
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn pointers_find_what_json_pointers_find() {
+    fn at_agrees_with_json_pointer() {
         let object = json!({"a": {"b/c": 1, "d": [{"e": "x"}, 2]}, "": {"": 3}});
         for pointer in ["", "/", "//", "/a", "/a/b~1c", "/a/d/0/e", "/a/d/1", "/a/d/2", "/a/d/x", "/a/d/1/e", "/z"] {
             assert_eq!(at(&object, pointer), object.pointer(pointer), "{pointer}");
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_are_made_where_they_are_missing() {
+    fn missing_paths_are_created() {
         let mut object = json!({"metadata": {"labels": null}});
         set_label(&mut object, "a", "b");
         assert_eq!(label(&object, "a"), Some("b"));

@@ -68,7 +68,7 @@ pub fn untolerated_taint<'a>(pod: &Value, node: &'a Value, effects: &[&str]) -> 
         .find(|taint| !tolerations.iter().any(|toleration| tolerates(toleration, taint)))
 }
 
-/// Whether `kubectl cordon` or its like keeps new pods off a node.
+/// Whether a node is cordoned (`spec.unschedulable`).
 pub fn is_unschedulable(node: &Value) -> bool {
     bool_at(node, "/spec/unschedulable")
 }
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_effects_asked_for_count() {
+    fn only_the_given_taint_effects_count() {
         let node = json!({"spec": {"taints": [{"key": "k", "effect": "PreferNoSchedule"}, {"key": "l", "effect": "NoExecute"}]}});
         let pod = json!({"spec": {}});
         assert!(untolerated_taint(&pod, &node, &["NoSchedule"]).is_none());

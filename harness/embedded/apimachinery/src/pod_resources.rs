@@ -1,4 +1,4 @@
-//! What a pod asks for in total: the sums that the scheduler, quotas and node agents reckon with.
+//! A pod's total requests and limits, as used by the scheduler, quotas and kubelets.
 //!
 //! Ordinary init containers run one after the other before the rest, so the largest counts; restartable ones
 //! (sidecars) run along with everything after them. Rule:
@@ -54,7 +54,7 @@ fn total(pod: &Value, side: &str) -> ResourceList {
     sum
 }
 
-/// A `{"cpu": "1", ...}` object as amounts; what is no quantity is left out.
+/// Parses a `{"cpu": "1", ...}` object, skipping invalid quantities.
 pub fn quantities(map: Option<&Value>) -> ResourceList {
     let entries = map.and_then(Value::as_object).into_iter().flatten();
     entries.filter_map(|(name, value)| Some((name.clone(), quantity(value)?))).collect()
@@ -76,7 +76,7 @@ pub fn add(sum: &mut ResourceList, other: &ResourceList) {
     }
 }
 
-/// Takes the larger of each.
+/// Takes the maximum, resource by resource.
 fn raise(sum: &mut ResourceList, other: &ResourceList) {
     for (name, amount) in other {
         sum.entry(name.clone())
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_are_what_is_needed_at_the_worst_moment() {
+    fn requests_are_the_peak_over_init_and_app_containers() {
         for (init, containers, overhead, expected) in [
             (vec![], vec![cpu("100m"), cpu("200m")], json!({}), "300m"),
             (vec![cpu("1")], vec![cpu("100m")], json!({}), "1"),

@@ -30,7 +30,7 @@ impl Quantity {
         Self { milli: i128::from(units) * 1000, format: Format::DecimalSi }
     }
 
-    /// Reads a quantity; `None` when the text is none.
+    /// Parses a quantity; `None` if the text is invalid.
     ///
     /// ```
     /// use embedded_apimachinery::quantity::Quantity;
@@ -105,7 +105,7 @@ fn scale(number: &str, exponent: i32, factor: i128) -> Option<i128> {
     let power = 10_i128.checked_pow(exponent.unsigned_abs())?;
     let scaled =
         if exponent >= 0 { mantissa.checked_mul(power)? } else { mantissa / power + i128::from(mantissa % power != 0) };
-    // As in Kubernetes, nothing is larger than what 64 bits hold; so sums of quantities cannot overflow.
+    // As in Kubernetes, values are capped at 64 bits, so sums of quantities cannot overflow.
     Some(sign * scaled.min(i128::from(i64::MAX) * 1000))
 }
 
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_quantity_is_refused() {
+    fn invalid_quantities_are_rejected() {
         for text in ["", "x", "1x", "1.2.3", "Mi", "--1", "1e99"] {
             assert_eq!(Quantity::parse(text), None, "{text}");
         }

@@ -1,6 +1,6 @@
-//! What objects count for in ResourceQuotas, and which quotas count them.
+//! The ResourceQuota usage of objects, and quota scope matching.
 //!
-//! Shared by admission, which charges, and the quota controller, which counts afresh. Rules:
+//! Shared by admission, which charges usage, and the quota controller, which recomputes it. Rules:
 //! kubernetes.io/docs/concepts/policy/resource-quotas.
 
 use chrono::{DateTime, Utc};
@@ -17,10 +17,10 @@ use crate::volume_match::requested;
 const COUNTED: [&str; 7] =
     ["pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"];
 
-/// What one object uses at this time, by the names that quotas limit.
+/// An object's usage at `now`, keyed by quota resource name.
 pub fn usage(id: &GroupResource, object: &Value, now: DateTime<Utc>) -> ResourceList {
     let one = Quantity::whole(1);
-    // Every object is counted, pods that have ended too: they are still kept.
+    // Every stored object is counted, including terminal pods.
     let mut usage = ResourceList::from([(format!("count/{id}"), one)]);
     if *id == PODS && (object::pod_is_terminal(object) || counts_until(object).is_some_and(|until| until < now)) {
         return usage;
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_that_ended_use_nothing_but_are_counted() {
+    fn terminal_pods_use_nothing_but_are_counted() {
         let ended = json!({"spec": {"containers": []}, "status": {"phase": "Succeeded"}});
         assert_eq!(used(&PODS, ended.clone(), "pods"), None);
         assert_eq!(used(&PODS, ended, "count/pods").as_deref(), Some("1"));

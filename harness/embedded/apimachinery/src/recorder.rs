@@ -1,4 +1,4 @@
-//! Events worth reading: repeated ones are counted, not piled up.
+//! The Event recorder. A repeated Event increments a count instead of creating a new object.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,16 +13,16 @@ use crate::object;
 use crate::resource::CORE_EVENTS;
 use crate::timestamp;
 
-/// So many different Events are remembered, to count repetitions of.
+/// How many distinct Events are cached to detect repeats.
 const MEMORY: usize = 4096;
 
-/// Writes Events on behalf of one component. Clones share what they remember.
+/// Writes Events on behalf of one component. Clones share the cache.
 #[derive(Clone)]
 pub struct Recorder {
     api: Arc<dyn Api>,
     component: String,
     host: String,
-    /// Names of Events by what they say.
+    /// Event names by content hash.
     written: Arc<Mutex<HashMap<u64, String>>>,
     is_muted: Arc<AtomicBool>,
 }
@@ -33,7 +33,7 @@ impl Recorder {
         Self { api, component: component.into(), host: host.into(), written: Arc::default(), is_muted: Arc::default() }
     }
 
-    /// Drops Events from now on, or does so no more: a component without a way to the API loses what it has to say.
+    /// Sets whether Events are dropped: a component that cannot reach the API server loses its Events.
     pub fn mute(&self, is_muted: bool) {
         self.is_muted.store(is_muted, Ordering::Relaxed);
     }
@@ -47,7 +47,7 @@ impl Recorder {
     }
 
     /// `field_path` names a container, as in `spec.containers{redis}`. Events are best effort: failures to write one
-    /// (a namespace that is going away) are ignored, as in client-go.
+    /// (such as in a terminating namespace) are ignored, as in client-go.
     pub fn record(&self, kind: &str, about: &Value, field_path: &str, reason: &str, message: String) {
         if self.is_muted.load(Ordering::Relaxed) {
             return;
@@ -57,8 +57,8 @@ impl Recorder {
             namespace => namespace,
         };
         let now = timestamp::now();
-        let said = digest(&[object::uid(about), object::name(about), field_path, kind, reason, &message]);
-        let repeated = self.repeat(said, namespace, &mut |event| {
+        let content_hash = digest(&[object::uid(about), object::name(about), field_path, kind, reason, &message]);
+        let repeated = self.repeat(content_hash, namespace, &mut |event| {
             let count = object::int_at(event, "/count").unwrap_or(1);
             event["count"] = (count + 1).into();
             event["lastTimestamp"] = now.clone().into();
@@ -76,19 +76,18 @@ impl Recorder {
             "firstTimestamp": now, "lastTimestamp": now, "count": 1, "type": kind, "eventTime": null,
             "reportingComponent": self.component, "reportingInstance": self.host,
         });
-        self.write(said, about, namespace, event);
+        self.write(content_hash, about, namespace, event);
     }
 
-    /// An Event in the form of `events.k8s.io`, which the scheduler writes: it says what was attempted (`action`), and
-    /// repetitions make a series.
+    /// Records an `events.k8s.io` Event, as the scheduler does: it has an `action`, and repeats form a series.
     pub fn attempt(&self, kind: &str, about: &Value, reason: &str, action: &str, message: String) {
         let namespace = match object::namespace(about) {
             "" => "default",
             namespace => namespace,
         };
         let now = timestamp::now_micro();
-        let said = digest(&[object::uid(about), object::name(about), action, kind, reason, &message]);
-        let repeated = self.repeat(said, namespace, &mut |event| {
+        let content_hash = digest(&[object::uid(about), object::name(about), action, kind, reason, &message]);
+        let repeated = self.repeat(content_hash, namespace, &mut |event| {
             let count = object::int_at(event, "/series/count").unwrap_or(1);
             event["series"] = json!({"count": count + 1, "lastObservedTime": now});
         });
@@ -101,12 +100,12 @@ impl Recorder {
             "firstTimestamp": null, "lastTimestamp": null, "type": kind, "eventTime": now, "action": action,
             "reportingComponent": self.component, "reportingInstance": format!("{}-gauntlet", self.component),
         });
-        self.write(said, about, namespace, event);
+        self.write(content_hash, about, namespace, event);
     }
 
-    /// Changes the Event that said the same before. False when there is none, or no more.
-    fn repeat(&self, said: u64, namespace: &str, change: &mut dyn FnMut(&mut Value)) -> bool {
-        let Some(name) = self.written.lock().get(&said).cloned() else { return false };
+    /// Updates the earlier Event with the same content hash. Returns false if it does not exist.
+    fn repeat(&self, content_hash: u64, namespace: &str, change: &mut dyn FnMut(&mut Value)) -> bool {
+        let Some(name) = self.written.lock().get(&content_hash).cloned() else { return false };
         let change = &mut |event: &mut Value| {
             change(event);
             Ok(())
@@ -114,7 +113,7 @@ impl Recorder {
         self.api.modify(&Actor::system(&self.component), &CORE_EVENTS, namespace, &name, "", change).is_ok()
     }
 
-    fn write(&self, said: u64, about: &Value, namespace: &str, mut event: Value) {
+    fn write(&self, content_hash: u64, about: &Value, namespace: &str, mut event: Value) {
         let name = event_name(about);
         event["metadata"]["name"] = name.clone().into();
         if self.api.create(&Actor::system(&self.component), &CORE_EVENTS, namespace, event).is_ok() {
@@ -122,7 +121,7 @@ impl Recorder {
             if written.len() >= MEMORY {
                 written.clear();
             }
-            written.insert(said, name);
+            written.insert(content_hash, name);
         }
     }
 }
@@ -176,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn events_list_in_the_order_of_their_writing() {
+    fn events_list_in_write_order() {
         let store: Arc<Store> = Arc::default();
         let recorder = Recorder::new(Arc::new(store.clone()), "kubelet", "node1");
         let pod = json!({"kind": "Pod", "metadata": {"name": "p", "namespace": "ns", "uid": "u"}});

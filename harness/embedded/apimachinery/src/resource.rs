@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn names_compare_equal_however_they_were_made() {
+    fn owned_and_borrowed_names_compare_equal() {
         assert_eq!(GroupResource::new("apps", "deployments"), DEPLOYMENTS);
     }
 }

@@ -85,7 +85,7 @@ impl Status {
         Self::new(405, "MethodNotAllowed", message)
     }
 
-    /// The version asked for is no longer kept.
+    /// The requested resource version has been compacted.
     pub fn expired(message: impl Into<String>) -> Self {
         Self::new(410, "Expired", message)
     }

@@ -1,9 +1,9 @@
 //! The log of revisions: every write gets the next revision, watchers follow the log.
 //!
-//! One lock, objects as shared JSON values. The log keeps the newest [`LOG_LIMIT`] writes; who asks for older ones gets
-//! `410 Expired` and lists again, as with a compacted etcd.
+//! One lock, objects as shared JSON values. The log keeps the newest [`LOG_LIMIT`] writes; a watch from an older
+//! revision gets `410 Expired` and must relist, as with a compacted etcd.
 //!
-//! The store knows nothing of schemas, admission or finalizers: that is the API server's business.
+//! Schemas, admission and finalizers are handled by the API server, not by the store.
 
 mod log;
 
@@ -40,7 +40,7 @@ pub struct WatchEvent {
     pub kind: EventType,
     /// The object after the write. For deletions: its last state with the revision of the deletion.
     pub object: Object,
-    /// The object before the write, to tell objects that enter or leave a selector.
+    /// The object before the write, used to detect objects that enter or leave a selector.
     pub previous: Option<Object>,
 }
 
@@ -50,7 +50,7 @@ struct Inner {
     log: Log,
 }
 
-/// See the module's description.
+/// The in-memory object store. See the module documentation.
 pub struct Store {
     inner: RwLock<Inner>,
     revision: watch::Sender<u64>,
@@ -79,7 +79,7 @@ impl Store {
         self.inner.read().objects.get(resource)?.get(&key).cloned()
     }
 
-    /// Objects in order of namespace and name, with the revision at which this list is true.
+    /// Objects in order of namespace and name, and the revision of the list.
     pub fn list(&self, resource: &GroupResource, namespace: Option<&str>) -> (Vec<Object>, u64) {
         let inner = self.inner.read();
         let objects = inner.objects.get(resource).map_or_else(Vec::new, |objects| match namespace {
@@ -108,7 +108,7 @@ impl Store {
         Ok(self.write(&mut inner, resource, key, object, EventType::Added))
     }
 
-    /// Replaces an object by what `change` makes of it, atomically.
+    /// Atomically replaces an object with the result of `change`.
     ///
     /// A result equal to what is stored writes nothing and returns the stored object, as in Kubernetes. `change` runs
     /// under the store's lock: it must not call the store.
@@ -132,7 +132,7 @@ impl Store {
         Ok(self.write(&mut inner, resource, key, changed, EventType::Modified))
     }
 
-    /// Removes an object if `check` lets it. Returns its last state, stamped with the revision of the deletion.
+    /// Removes an object if `check` succeeds. Returns its last state, stamped with the revision of the deletion.
     pub fn delete(
         &self,
         resource: &GroupResource,
@@ -171,7 +171,7 @@ impl Store {
     /// Returns once a write of this revision, or a newer one, was made.
     pub async fn wait_for_revision(&self, revision: u64) {
         let mut current = self.revision.subscribe();
-        // Fails only when the sender is gone, and the sender is ours.
+        // Fails only if the sender is dropped, and `self` owns the sender.
         let _ = current.wait_for(|now| *now >= revision).await;
     }
 
@@ -248,7 +248,7 @@ impl Watcher {
         Ok(self.ready.pop_front())
     }
 
-    /// The revision up to which everything was delivered: what a bookmark may say.
+    /// The revision up to which all events were delivered, for use in bookmarks.
     pub fn delivered(&self) -> u64 {
         self.ready.front().map_or(self.cursor, |event| event.revision - 1)
     }

@@ -16,7 +16,7 @@ pub fn format(time: DateTime<Utc>) -> String {
     time.to_rfc3339_opts(SecondsFormat::Secs, true)
 }
 
-/// A time so many seconds later, or the last time there is: periods come from users and may be absurd.
+/// Adds seconds to a time, saturating at the maximum: periods come from users and may be huge.
 pub fn later(time: DateTime<Utc>, seconds: i64) -> DateTime<Utc> {
     let delta = TimeDelta::try_seconds(seconds.max(0));
     delta.and_then(|delta| time.checked_add_signed(delta)).unwrap_or(DateTime::<Utc>::MAX_UTC)
@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn absurd_periods_end_at_the_end_of_time() {
+    fn huge_periods_saturate() {
         let start = parse("2030-01-01T00:00:00Z").unwrap();
         assert_eq!(format(later(start, 61)), "2030-01-01T00:01:01Z");
         assert_eq!(later(start, -1), start);

@@ -1,4 +1,4 @@
-//! What a controller knows of the cluster.
+//! A controller's cache of watched objects.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -6,7 +6,7 @@ use crate::object;
 use crate::{GroupResource, Object, ObjectKey};
 use serde_json::Value;
 
-/// A change of one object. One of the two is there at least.
+/// A change to one object. At least one of `before` and `after` is set.
 #[derive(Clone, Debug)]
 pub struct Change {
     pub resource: GroupResource,
@@ -15,7 +15,7 @@ pub struct Change {
 }
 
 impl Change {
-    /// The object as it is, or was if it is gone.
+    /// The current object, or its last state if it was deleted.
     pub fn object(&self) -> &Value {
         static NOTHING: Value = Value::Null;
         self.after.as_deref().or(self.before.as_deref()).unwrap_or(&NOTHING)
@@ -53,7 +53,7 @@ struct Cache {
 }
 
 impl View {
-    /// A view made by hand.
+    /// Builds a view from the given objects.
     pub fn of(objects: impl IntoIterator<Item = (GroupResource, Value)>) -> Self {
         let mut view = Self::default();
         for (resource, object) in objects {
@@ -100,7 +100,7 @@ impl View {
         resource: &GroupResource,
         namespace: &str,
     ) -> impl Iterator<Item = &'a Object> + use<'a> {
-        self.indexed(resource, &orphanage(namespace))
+        self.indexed(resource, &orphan_index(namespace))
     }
 
     fn indexed<'a>(&'a self, resource: &GroupResource, index: &str) -> impl Iterator<Item = &'a Object> + use<'a> {
@@ -110,12 +110,12 @@ impl View {
         keys.into_iter().flatten().filter_map(move |key| objects?.get(key))
     }
 
-    /// Names every key of a resource, for comparison with a fresh list.
+    /// Every key of a resource, for comparison with a fresh list.
     pub(crate) fn keys_of(&self, resource: &GroupResource) -> Vec<ObjectKey> {
         self.caches.get(resource).map_or_else(Vec::new, |cache| cache.objects.keys().cloned().collect())
     }
 
-    /// Stores an object; returns what it replaces.
+    /// Stores an object and returns the one it replaces.
     pub(crate) fn put(&mut self, resource: &GroupResource, object: Object) -> Option<Object> {
         let cache = self.caches.entry(resource.clone()).or_default();
         let key = ObjectKey::of(&object);
@@ -153,12 +153,12 @@ impl Cache {
 fn index_of(object: &Value) -> String {
     match object::controller_ref(object) {
         Some(owner) => object::str_at(owner, "/uid").to_owned(),
-        None => orphanage(object::namespace(object)),
+        None => orphan_index(object::namespace(object)),
     }
 }
 
-/// The index of what nobody owns in a namespace; a slash never occurs in a uid.
-fn orphanage(namespace: &str) -> String {
+/// The index key for a namespace's objects without a controller; a slash never occurs in a uid.
+fn orphan_index(namespace: &str) -> String {
     format!("/{namespace}")
 }
 

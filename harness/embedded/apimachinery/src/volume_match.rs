@@ -1,4 +1,4 @@
-//! Which persistent volume serves a claim, and on which nodes a volume can be used.
+//! Matches persistent volumes to claims and to nodes.
 //!
 //! Shared by the volume controller and, for classes with `WaitForFirstConsumer`, the scheduler. Rules:
 //! kubernetes.io/docs/concepts/storage/persistent-volumes/#binding.
@@ -11,14 +11,14 @@ use crate::pod_resources::quantity;
 use crate::quantity::Quantity;
 use crate::selector::LabelSelector;
 
-/// The annotation by which the scheduler tells the provisioner where the volume is needed.
+/// The annotation in which the scheduler passes the selected node to the provisioner.
 pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
-/// On claims and volumes whose other half was chosen by a controller, not by a person.
+/// Set on claims and volumes that a controller bound, as opposed to those pre-bound by a user.
 pub const BOUND_BY_CONTROLLER: &str = "pv.kubernetes.io/bound-by-controller";
-/// On claims whose binding is complete.
+/// Set on claims whose binding is complete.
 pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 
-/// Whether binding was completed: the claim names a volume and says so.
+/// Whether a claim is bound: it names a volume and has the [`BIND_COMPLETED`] annotation.
 pub fn is_bound(claim: &Value) -> bool {
     !str_at(claim, "/spec/volumeName").is_empty() && object::annotation(claim, BIND_COMPLETED).is_some()
 }
@@ -42,7 +42,7 @@ pub fn is_reserved_for(volume: &Value, claim: &Value) -> bool {
         && (uid.is_empty() || uid == object::uid(claim))
 }
 
-/// The volume to bind to a claim: one reserved for it, otherwise the smallest available one that will do. With `node`
+/// The volume to bind to a claim: one reserved for it, otherwise the smallest available match. With `node`
 /// only volumes usable there are considered.
 pub fn find<'a>(
     volumes: impl Iterator<Item = &'a Object> + Clone,
@@ -67,7 +67,7 @@ fn selected(volume: &Value, claim: &Value) -> bool {
     }
 }
 
-/// Class, mode, access modes and size.
+/// Whether a volume satisfies a claim's class, volume mode, access modes and size.
 fn suits(volume: &Value, claim: &Value) -> bool {
     let mode = |object: &Value| match str_at(object, "/spec/volumeMode") {
         "" => "Filesystem".to_owned(),
@@ -80,7 +80,7 @@ fn suits(volume: &Value, claim: &Value) -> bool {
         && requested(claim).milli() <= capacity(volume).milli()
 }
 
-/// The size a claim asks for.
+/// A claim's requested size.
 pub fn requested(claim: &Value) -> Quantity {
     claim.pointer("/spec/resources/requests/storage").and_then(quantity).unwrap_or(Quantity::ZERO)
 }
@@ -89,7 +89,7 @@ fn capacity(volume: &Value) -> Quantity {
     volume.pointer("/spec/capacity/storage").and_then(quantity).unwrap_or(Quantity::ZERO)
 }
 
-/// What a volume's `claimRef` says to reserve it for a claim.
+/// The `claimRef` that reserves a volume for a claim.
 pub fn claim_reference(claim: &Value) -> Value {
     json!({"kind": "PersistentVolumeClaim", "namespace": object::namespace(claim), "name": object::name(claim),
         "uid": object::uid(claim), "apiVersion": "v1", "resourceVersion": str_at(claim, "/metadata/resourceVersion")})
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_smallest_volume_that_will_do_is_chosen() {
+    fn the_smallest_matching_volume_is_chosen() {
         let volumes = [
             volume("large", "10Gi", json!({})),
             volume("fits", "2Gi", json!({})),

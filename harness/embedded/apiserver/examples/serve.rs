@@ -2,9 +2,8 @@
 //!
 //!     cargo run -p embedded-apiserver --example serve -- /tmp/kubeconfig
 //!
-//! There are four hollow nodes: pods on them count as running and ready at once, and do nothing;
-//! commands in them are
-//! echoed, and so is what is sent to their ports.
+//! There are four hollow nodes: their pods are reported as running and ready at once, and do nothing. Exec commands and
+//! data sent to forwarded ports are echoed.
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -34,8 +33,8 @@ impl Kubelet for Hollow {
         let (outputs, output) = mpsc::channel(1);
         let (exited, exit) = oneshot::channel();
         tokio::spawn(async move {
-            let said = format!("{}\n", options.command.join(" "));
-            let _ = outputs.send(ExecOutput::Stdout(said.into())).await;
+            let echoed = format!("{}\n", options.command.join(" "));
+            let _ = outputs.send(ExecOutput::Stdout(echoed.into())).await;
             let _ = exited.send(Ok(0));
         });
         Ok(ExecSession { stdin: None, output, resize: None, exit })
@@ -64,13 +63,13 @@ async fn main() -> std::result::Result<(), Box<dyn std::error::Error>> {
     let tls = pki.server_config(&["localhost", "kubernetes"], &["127.0.0.1".parse()?])?;
     let shutdown = CancellationToken::new();
     let server = Arc::new(Server { api: api.clone(), kubelet: Arc::new(Hollow), shutdown: shutdown.clone() });
-    // Hollow nodes do not report: they must not be missed.
+    // Hollow nodes send no heartbeats and must not be marked unreachable.
     let node_grace = Duration::from_secs(24 * 3600);
     let ca_certificate = pki.ca_pem().to_owned();
     let config = platform::Config { ca_certificate, node_grace, ..platform::Config::default() };
     tokio::spawn(embedded_controllers::run(api.clone(), config, shutdown.clone()));
     tokio::spawn(embedded_scheduler::run(api.clone(), shutdown.clone()));
-    furnish(&*api)?;
+    create_initial_objects(&*api)?;
     tokio::spawn(run_pods(api.clone()));
     tokio::spawn(async move {
         let _ = tokio::signal::ctrl_c().await;
@@ -79,8 +78,8 @@ async fn main() -> std::result::Result<(), Box<dyn std::error::Error>> {
     Ok(serve(server, vec![listener], tls).await?)
 }
 
-/// Nodes and the Service that every cluster has.
-fn furnish(api: &dyn Api) -> Result<()> {
+/// Creates the nodes and the `kubernetes` Service.
+fn create_initial_objects(api: &dyn Api) -> Result<()> {
     let actor = Actor::system("example");
     let service = json!({"metadata": {"name": "kubernetes", "labels": {"component": "apiserver",
         "provider": "kubernetes"}}, "spec": {"clusterIP": "10.96.0.1",
@@ -100,7 +99,7 @@ fn furnish(api: &dyn Api) -> Result<()> {
     Ok(())
 }
 
-/// Runs pods as fast as they come, and ends them as fast.
+/// Marks scheduled pods as running, and removes terminating pods, immediately.
 async fn run_pods(api: Arc<ApiServer>) -> Result<()> {
     let actor = Actor::system("kubelet");
     let (_, from) = api.list(&PODS, None);

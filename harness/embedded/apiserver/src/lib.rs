@@ -1,15 +1,15 @@
 //! The API server of the embedded Kubernetes.
 //!
-//! - [`catalog`]: which resources there are; [`versions`]: objects in other versions than the stored one
+//! - [`catalog`]: the served resources; [`versions`]: conversion between served and stored versions
 //! - [`registry`]: the write pipeline; [`ApiServer`] implements [`embedded_apimachinery::Api`]
-//! - [`admission`]: what is added to and demanded of objects depending on others
-//! - [`schema`]: where writes meet the schemas
-//! - [`auth`]: who asks, and what they may do; the cluster's certificates
-//! - [`server`]: HTTPS; [`discovery`], [`tables`], [`subresources`]: what it answers beyond objects
+//! - [`admission`]: mutating and validating admission
+//! - [`schema`]: schema defaulting and validation of writes
+//! - [`auth`]: authentication, authorization and the cluster's certificates
+//! - [`server`]: HTTPS; [`discovery`], [`tables`], [`subresources`]: responses other than plain objects
 //!
 //! - [`protobuf`]: bodies that Go clients send
 //!
-//! What is deliberately absent: webhooks, aggregated API servers, answers in protobuf, audit logs.
+//! Deliberately not implemented: webhooks, aggregated API servers, protobuf responses, audit logs.
 
 mod admission;
 pub mod auth;

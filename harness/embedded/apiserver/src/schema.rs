@@ -1,4 +1,4 @@
-//! Where writes meet the schemas: canonical form, defaults, validation, field ownership.
+//! Applies schemas to writes: canonical form, defaults, validation, field ownership.
 
 use embedded_apimachinery::{Result, Status, object, timestamp};
 use embedded_schema::managed::{self, Manager};
@@ -41,10 +41,10 @@ fn refuse(resource: &Resource, object: &Value, causes: Vec<Value>) -> Result<()>
     }
 }
 
-/// Kinds whose fields nobody shares: recording owners would cost more than the objects.
+/// Resources with a single writer, whose `managedFields` would cost more than the objects.
 const UNTRACKED: [&str; 3] = ["endpointslices", "events", "leases"];
 
-/// Records which fields `manager` set in making `new` out of `live`, or anew.
+/// Records in `managedFields` which fields `manager` set. `live` is `None` on creation.
 pub fn track(resource: &Resource, subresource: &str, manager: &str, live: Option<&Value>, new: &mut Value) {
     if let Some(schema) = resource.schema.as_ref().filter(|_| !UNTRACKED.contains(&&*resource.id.resource)) {
         let now = timestamp::now();

@@ -1,4 +1,4 @@
-//! Objects in the version that a request asks for, where that differs from the stored one.
+//! Conversion between a resource's requested and stored versions.
 
 use std::borrow::Cow;
 
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::catalog::Resource;
 
-/// A stored object as a version of its resource shows it.
+/// Converts a stored object to the requested version.
 pub fn present<'a>(resource: &Resource, object: &'a Value) -> Cow<'a, Value> {
     let api_version = resource.api_version();
     if object["apiVersion"] == *api_version {
@@ -23,7 +23,7 @@ pub fn present<'a>(resource: &Resource, object: &'a Value) -> Cow<'a, Value> {
     Cow::Owned(converted)
 }
 
-/// What a request sent, in the stored version.
+/// Converts a request's object to the stored version.
 pub fn to_stored(resource: &Resource, stored: &Resource, object: &mut Value) {
     if resource.version == stored.version && resource.id == stored.id {
         return;

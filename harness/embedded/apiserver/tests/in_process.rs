@@ -60,7 +60,7 @@ fn changes_that_change_nothing_are_not_written() {
 }
 
 #[test]
-fn the_last_finalizer_takes_a_deleted_object_along() {
+fn removing_the_last_finalizer_removes_a_terminating_object() {
     let api = server();
     let held = json!({"metadata": {"name": "a", "finalizers": ["example.com/hold"]}});
     api.create(&actor(), &CONFIG_MAPS, "default", held).expect("it is valid");
@@ -85,12 +85,12 @@ fn foreground_deletion_waits_for_the_collector() {
 }
 
 #[test]
-fn nothing_new_comes_into_a_namespace_that_ends() {
+fn a_terminating_namespace_rejects_new_objects() {
     let api = server();
     api.create(&actor(), &NAMESPACES, "", json!({"metadata": {"name": "n"}})).expect("it is valid");
     api.delete(&actor(), &NAMESPACES, "", "n", &DeleteOptions::default()).expect("it is there");
     let map = json!({"metadata": {"name": "a"}});
-    let refused = api.create(&actor(), &CONFIG_MAPS, "n", map.clone()).expect_err("the namespace ends");
+    let refused = api.create(&actor(), &CONFIG_MAPS, "n", map.clone()).expect_err("the namespace is terminating");
     assert_eq!(refused.details["causes"][0]["reason"], json!("NamespaceTerminating"));
     assert!(api.create(&actor(), &CONFIG_MAPS, "nowhere", map).expect_err("no namespace").is_not_found());
     let finalize = |o: &mut Value| {
@@ -132,7 +132,7 @@ fn pods_are_given_an_identity_and_tolerations() {
 }
 
 #[test]
-fn addresses_of_services_are_their_own_and_may_be_chosen() {
+fn cluster_ips_are_unique_and_may_be_chosen() {
     let api = server();
     let service =
         |name: &str, ip: Value| json!({"metadata": {"name": name}, "spec": {"clusterIP": ip, "ports": [{"port": 80}]}});
@@ -149,7 +149,11 @@ fn objects_of_a_definition_are_served_checked_and_removed_with_it() {
     let api = server();
     let widgets = GroupResource::new("example.com", "widgets");
     let widget = |n: Value| json!({"metadata": {"name": "w"}, "spec": {"n": n}});
-    assert!(api.create(&actor(), &widgets, "default", widget(json!(1))).expect_err("nobody knows it").is_not_found());
+    assert!(
+        api.create(&actor(), &widgets, "default", widget(json!(1)))
+            .expect_err("the kind is not defined")
+            .is_not_found()
+    );
     let schema = json!({"type": "object", "properties": {"spec": {"type": "object", "properties": {
         "n": {"type": "integer", "minimum": 1}, "s": {"type": "string", "default": "x"}}}}});
     let definition = json!({"metadata": {"name": "widgets.example.com"}, "spec": {"group": "example.com",
@@ -174,7 +178,7 @@ fn tokens_stand_for_their_account_and_expire_with_it() {
 }
 
 #[test]
-fn a_secret_for_an_account_holds_a_token_that_lasts() {
+fn a_service_account_secret_gets_a_long_lived_token() {
     let api = server();
     let secret = |account: &str| {
         json!({"metadata": {"name": account, "annotations": {"kubernetes.io/service-account.name": account}},
@@ -227,7 +231,8 @@ fn pods_are_held_to_the_standard_of_their_namespace() {
         "pods \"privileged\" is forbidden: violates PodSecurity \"baseline:latest\": privileged (container \"c\" must \
          not set securityContext.privileged=true)"
     );
-    let wrong = api.modify(&actor(), &NAMESPACES, "", "default", "", &mut enforce("strict")).expect_err("it is none");
+    let wrong =
+        api.modify(&actor(), &NAMESPACES, "", "default", "", &mut enforce("strict")).expect_err("the level is invalid");
     assert_eq!(
         wrong.message,
         "Namespace \"default\" is invalid: metadata.labels[pod-security.kubernetes.io/enforce]: Invalid value: \

@@ -1,4 +1,4 @@
-//! What kube-rs, the client that the harness uses, gets from the server over the network.
+//! Tests the server over the network with kube-rs, the client that the harness uses.
 
 mod support;
 
@@ -80,7 +80,7 @@ async fn server_side_apply_creates_and_keeps_owners_apart() {
 }
 
 #[tokio::test]
-async fn watchers_see_what_is_there_and_what_comes() {
+async fn watchers_see_existing_and_new_objects() {
     let server = support::start().await;
     let maps: Api<ConfigMap> = Api::namespaced(server.client.clone(), "default");
     maps.create(&PostParams::default(), &config_map("before")).await.expect("it is created");
@@ -139,7 +139,7 @@ async fn ports_are_forwarded_both_ways() {
     let pods = running_pod(&server, "p").await;
     let mut forwarder = pods.portforward("p", &[80, 81]).await.expect("the connection is upgraded");
     let refused = forwarder.take_error(81).expect("the port was asked for");
-    assert!(within("the error", refused).await.expect("port 81 fails").contains("nobody listens on port 81"));
+    assert!(within("the error", refused).await.expect("port 81 fails").contains("connection refused on port 81"));
     let mut stream = forwarder.take_stream(80).expect("the port was asked for");
     stream.write_all(b"ping").await.expect("the port takes bytes");
     let mut answer = [0; 4];
@@ -193,7 +193,7 @@ async fn services_get_addresses_of_their_own() {
 }
 
 #[tokio::test]
-async fn the_version_is_told_to_everybody() {
+async fn the_server_version_is_served() {
     let server = support::start().await;
     let client: &Client = &server.client;
     assert_eq!(client.apiserver_version().await.expect("it answers").git_version, "v1.36.2");

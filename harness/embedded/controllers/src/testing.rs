@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 use crate::runtime::queue::LONGEST_REST;
 use crate::runtime::{Controller, Worker};
 
-/// Timers further away than this belong to the test (or to nobody).
+/// [`settle`] does not wait for timers further away than this.
 const SOON: Duration = LONGEST_REST.saturating_mul(2);
 
-/// Lets controllers work until none has anything to do soon. One that was kept waiting for a processor rests a while.
+/// Runs controllers until none has work due soon. A controller that was starved of CPU may be in cooldown.
 pub fn settle(workers: &mut [Worker]) {
     for _ in 0..10_000 {
         if workers.iter_mut().filter_map(|worker| worker.step().then_some(())).count() > 0 {
@@ -27,7 +27,7 @@ pub fn settle(workers: &mut [Worker]) {
             _ => return,
         }
     }
-    panic!("the controllers do not come to rest");
+    panic!("the controllers do not converge");
 }
 
 pub struct Cluster {
@@ -57,10 +57,10 @@ impl Cluster {
                 return;
             }
         }
-        panic!("the cluster does not come to rest");
+        panic!("the cluster does not converge");
     }
 
-    /// Binds pods that are not, and makes them Running and Ready.
+    /// Binds unbound pods, and marks them Running and Ready.
     pub fn start_pods(&self) {
         for pod in self.list(&PODS) {
             if str_at(&pod, "/status/phase").is_empty() && !object::is_deleting(&pod) {
@@ -82,7 +82,7 @@ impl Cluster {
         });
     }
 
-    /// Ends a pod: `phase` is `Succeeded` or `Failed`.
+    /// Terminates a pod: `phase` is `Succeeded` or `Failed`.
     pub fn end(&self, pod: &str, phase: &str, exit_code: i64) {
         let terminated = json!({"terminated": {"exitCode": exit_code, "finishedAt": timestamp::now()}});
         self.modify(&PODS, pod, "status", &|pod| {

@@ -7,7 +7,7 @@
 //! | control plane: the API server | `10.200.0.254` |
 //! | DNS, among the addresses of pods since that is what it is to policies | `10.244.0.10` |
 //! | Services | `10.96.0.0/16`, of which `10.96.0.1` is `kubernetes` and `10.96.0.10` DNS |
-//! | the pods' default gateway | `169.254.1.1`, which nobody has: its link address is known to every pod |
+//! | the pods' default gateway | `169.254.1.1`, unassigned: every pod has a static entry for its MAC address |
 //! | a host outside the cluster | `192.0.2.10` |
 //! | the cloud's metadata service | `169.254.169.254` |
 
@@ -16,14 +16,14 @@ use std::net::Ipv4Addr;
 /// Where the API server listens inside the cluster's namespace.
 pub const CONTROL_PLANE: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 254);
 
-/// Where the DNS server listens inside the cluster's namespace. Elsewhere DNS is a pod, and policies select it as one;
-/// no node has this number, so no other pod has this address.
+/// Where the DNS server listens inside the cluster's namespace. On real clusters DNS is a pod, and policies select it
+/// as one; no node has index 0, so no other pod has this address.
 pub const DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 244, 0, 10);
 
-/// A host outside the cluster, for what may or may not leave it: documentation addresses (RFC 5737) are nobody's.
+/// A host outside the cluster, for egress tests. It is a documentation address (RFC 5737), which no real host has.
 pub const OUTSIDE: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 10);
 
-/// Where clouds tell their machines about themselves.
+/// The cloud instance metadata service.
 pub const METADATA: Ipv4Addr = Ipv4Addr::new(169, 254, 169, 254);
 
 /// Node addresses, and with them the addresses that node ports are reachable at.
@@ -45,7 +45,7 @@ pub const DNS_SERVICE: Ipv4Addr = Ipv4Addr::new(10, 96, 0, 10);
 
 pub const POD_GATEWAY: Ipv4Addr = Ipv4Addr::new(169, 254, 1, 1);
 
-/// The link address of the cluster's end of every veth pair.
+/// The MAC address of the cluster's end of every veth pair.
 pub const GATEWAY_MAC: [u8; 6] = [0xee; 6];
 
 /// The zone of cluster-internal names.
@@ -91,7 +91,7 @@ impl NodeIndex {
     }
 }
 
-/// The link address of a pod's interface.
+/// The MAC address of a pod's interface.
 pub fn pod_mac(address: Ipv4Addr) -> [u8; 6] {
     let [a, b, c, d] = address.octets();
     [0x0a, 0x58, a, b, c, d]

@@ -2,7 +2,7 @@
 //!
 //! A pod's end of its veth pair is `eth0` with a `/32` address and a default route to [`POD_GATEWAY`]; the cluster's
 //! end has a `/32` route to the pod with the node's address as source, so that a node's probes come from the node.
-//! Link addresses are fixed and entered as permanent neighbours: no ARP, no waiting for it.
+//! MAC addresses are fixed and entered as permanent neighbours, so there is no ARP delay.
 
 use std::collections::HashMap;
 use std::fs;
@@ -35,14 +35,14 @@ use crate::{dns, nft, outside, services};
 /// The name of the file that the cluster's namespace is mounted on.
 const CLUSTER_FILE: &str = "cluster";
 
-/// The kernel picks interface indices from 1 upwards; ours start here and follow from the pod's address.
+/// The kernel picks interface indices from 1 upwards; veth indices start here and follow from the pod's address.
 const FIRST_VETH_INDEX: u32 = 0x1_0000;
 
-/// The kernel takes a wish for one end's index only together with one for the other's. They differ, as indices of
+/// The kernel accepts a requested index for one end only together with one for the other. They differ, as indices of
 /// paired interfaces usually do.
 const INSIDE_OFFSET: u32 = 0x1_0000;
 
-/// A pod's place in the network.
+/// A pod's network namespace and address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PodAttachment {
     /// The file of the pod's network namespace, for processes of this PID namespace. It is there until the pod is
@@ -51,7 +51,7 @@ pub struct PodAttachment {
     pub address: Ipv4Addr,
 }
 
-/// How far rules are behind what they follow from, as on real clusters. By default they are not.
+/// Propagation delays of network rules and DNS, as on real clusters. Zero by default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Delays {
     /// Rules of Services change at most once in this time.
@@ -59,9 +59,9 @@ pub struct Delays {
     /// The longest time from a pod's start until policies admit it as a peer; each pod has its own. Until then its connections to
     /// pods that are restricted are refused.
     pub peer_delay: Duration,
-    /// How long DNS gives an answer again, also that there is no such name.
+    /// How long DNS caches an answer, including NXDOMAIN.
     pub dns_cache: Duration,
-    /// What differs by pod is drawn from it.
+    /// The random source for per-pod delays.
     pub draw: Draw,
 }
 
@@ -89,7 +89,7 @@ struct State {
 }
 
 impl ClusterNetwork {
-    /// Makes the cluster's namespace, and mounts it in `directory`, which must be there.
+    /// Creates the cluster's namespace and mounts it in `directory`, which must exist.
     pub async fn create(directory: &Path) -> Result<Self> {
         let path = directory.join(CLUSTER_FILE);
         let made = blocking(move || {
@@ -119,7 +119,7 @@ impl ClusterNetwork {
     async fn first_rules(&self) -> Result<()> {
         let services = services::nft::table(&[]).render();
         nft::load(self.namespace(), services::WHAT, services).await?;
-        // Closed to all pods, as long as none was compiled.
+        // Denies all pods until policies are compiled.
         let policies = policies::nft::table(&Rules::default()).render();
         nft::load(self.namespace(), policies::WHAT, policies).await
     }
@@ -129,7 +129,7 @@ impl ClusterNetwork {
         &self.shared.namespace
     }
 
-    /// Gives a node its address; faults know it by its name. Again is no error.
+    /// Assigns a node its address and registers its name for faults. Idempotent.
     pub async fn add_node(&self, name: &str, node: NodeIndex) -> Result<()> {
         self.faults().add_node(name, node).await;
         let shared = self.shared.clone();
@@ -138,9 +138,9 @@ impl ClusterNetwork {
         Ok(())
     }
 
-    /// Makes a pod's namespace on a node, with an address nobody else has. A pod that is attached keeps its place.
+    /// Creates a pod's namespace on a node, with an unused address. An attached pod keeps its attachment.
     ///
-    /// Returns once policies and faults know the pod, which takes [`ClusterNetwork::run`].
+    /// Returns once policies and faults cover the pod, which requires [`ClusterNetwork::run`] to be running.
     pub async fn attach(&self, pod: &str, node: NodeIndex) -> Result<PodAttachment> {
         if let Some(attachment) = self.attachment(pod) {
             return Ok(attachment);
@@ -170,7 +170,7 @@ impl ClusterNetwork {
         }
     }
 
-    /// Takes a pod off the network and gives its address back. A pod that is not attached is no error.
+    /// Detaches a pod from the network and releases its address. Succeeds if the pod is not attached.
     ///
     /// The pod's namespace and its veth pair vanish with its last process. Removing the pair here would only make
     /// every other change of the network wait for the kernel.
@@ -196,25 +196,25 @@ impl ClusterNetwork {
         self.shared.state.lock().pods.iter().map(|(uid, (attached, _))| (uid.clone(), attached.address)).collect()
     }
 
-    /// Puts a fault into the network, under a name of the caller's; again with the same name replaces it.
+    /// Injects a fault under a name that the caller chooses. Replaces a fault of the same name.
     ///
-    /// Pods are known here while [`ClusterNetwork::run`] runs. A fault follows a pod that comes back with another
+    /// Pods are only known while [`ClusterNetwork::run`] runs. A fault follows a pod that is recreated with another
     /// address.
     pub async fn disturb(&self, name: &str, fault: TrafficFault) -> Result<()> {
         self.faults().put(self.namespace(), name, fault).await
     }
 
-    /// Takes a fault away. One that is not there is no error.
+    /// Heals a fault. Succeeds if there is none of this name.
     pub async fn restore(&self, name: &str) -> Result<()> {
         self.faults().remove(self.namespace(), name).await
     }
 
-    /// What a fault has done so far.
+    /// The packet counters of a fault.
     pub async fn counters(&self, name: &str) -> Result<Counters> {
         self.faults().counters(self.namespace(), name).await
     }
 
-    /// The rules by which traffic is passed on just now: Services, policies, faults.
+    /// The current nftables ruleset: Services, policies, faults.
     pub async fn rules(&self) -> Result<String> {
         nft::rules(self.namespace()).await
     }
@@ -223,7 +223,7 @@ impl ClusterNetwork {
         &self.shared.faults
     }
 
-    /// The delays that pods of the cluster have met.
+    /// The propagation delays that have affected pods of the cluster.
     pub fn met_delays(&self) -> &MetDelays {
         &self.shared.met
     }
@@ -249,8 +249,8 @@ impl ClusterNetwork {
         namespace.ok_or_else(unknown).doing(|| format!("connect from pod {pod} to {to}"))?.connect(to).await
     }
 
-    /// Keeps the rules of Services and policies up to date, answers DNS queries and plays the hosts outside, until
-    /// `shutdown`. Returns early only when one of its sockets cannot be served.
+    /// Keeps the rules of Services and policies up to date, answers DNS queries and serves the simulated external
+    /// hosts, until `shutdown`. Returns early only when one of its sockets cannot be served.
     pub async fn run(&self, api: Arc<dyn Api>, delays: Delays, shutdown: CancellationToken) -> Result<()> {
         let at = SocketAddr::from((DNS_SERVER, dns::server::PORT));
         let answers = dns::Answers::new(api.clone(), delays.dns_cache, self.met_delays().clone());
@@ -262,9 +262,9 @@ impl ClusterNetwork {
         served
     }
 
-    /// Gives up every namespace of this cluster; goes on after errors and returns them all.
+    /// Releases every namespace of this cluster; continues after errors and returns them all.
     ///
-    /// Interfaces, routes and rules go with the namespaces, once no process is left in them.
+    /// Interfaces, routes and rules are removed with the namespaces, once no process is left in them.
     pub async fn destroy(self) -> Vec<Error> {
         self.shared.state.lock().pods.clear();
         let directory = self.shared.directory.clone();
@@ -286,7 +286,7 @@ impl Shared {
         let cluster = self.namespace.file();
         let (namespace, ()) = NetNs::create(|| {
             sysctl(POD_SYSCTLS)?;
-            let_everybody_ping()?;
+            allow_unprivileged_ping()?;
             let mut socket = RouteSocket::open()?;
             socket.set_up(LOOPBACK)?;
             let eth0 = index + INSIDE_OFFSET;
@@ -311,13 +311,13 @@ const GONE_PODS_TABLE: u32 = 1;
 /// `ip_forward` first: writing it resets some of the others.
 const CLUSTER_SYSCTLS: &[(&str, &str)] = &[
     ("ipv4/ip_forward", "1"),
-    // Services send packets back the way they came; that is no reason to tell anyone.
+    // Services route packets back the way they came, which must not cause ICMP redirects.
     ("ipv4/conf/all/send_redirects", "0"),
     ("ipv4/conf/default/send_redirects", "0"),
     ("ipv4/conf/all/rp_filter", "0"),
     ("ipv4/conf/default/rp_filter", "0"),
-    // The limits are meant for one machine; this namespace answers for all nodes, and a client that is not told that a pod
-    // is gone tries again after a second instead of failing.
+    // The ICMP rate limits are meant for one machine, but this namespace answers for all nodes. A client that gets no
+    // ICMP error for a deleted pod retries after a second instead of failing.
     ("ipv4/icmp_ratemask", "0"),
     ("ipv6/conf/default/disable_ipv6", "1"),
 ];
@@ -326,8 +326,8 @@ const CLUSTER_SYSCTLS: &[(&str, &str)] = &[
 const POD_SYSCTLS: &[(&str, &str)] =
     &[("ipv4/ip_unprivileged_port_start", "0"), ("ipv6/conf/default/disable_ipv6", "1")];
 
-/// A user namespace has fewer groups, and the kernel refuses those that are not there.
-fn let_everybody_ping() -> Result<()> {
+/// Allows ping for all groups. A user namespace has fewer groups, and the kernel refuses unmapped ones.
+fn allow_unprivileged_ping() -> Result<()> {
     let up_to = |last: &str| sysctl(&[("ipv4/ping_group_range", &format!("0 {last}"))]);
     up_to("2147483647").or_else(|_| up_to("65535"))
 }
@@ -347,7 +347,7 @@ fn set_up_cluster() -> Result<RouteSocket> {
     Ok(socket)
 }
 
-/// Sets `net` kernel parameters of the calling thread's namespace. What the kernel was built without is skipped.
+/// Sets `net` kernel parameters of the calling thread's namespace. Skips parameters that the kernel lacks.
 fn sysctl(settings: &[(&str, &str)]) -> Result<()> {
     for (name, value) in settings {
         let path = format!("/proc/sys/net/{name}");

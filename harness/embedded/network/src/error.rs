@@ -1,4 +1,4 @@
-//! The error of this crate: what was being done, and what the system said.
+//! The error of this crate: the failed operation and the system's error.
 
 use std::fmt::Display;
 use std::io;
@@ -9,7 +9,7 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {doing}: {source}")]
 pub struct Error {
-    /// What failed, on what: "mount /a/b", "add route to 10.244.1.2".
+    /// The failed operation and its object: "mount /a/b", "add route to 10.244.1.2".
     pub doing: String,
     #[source]
     pub source: io::Error,

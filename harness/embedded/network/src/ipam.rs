@@ -1,7 +1,7 @@
 //! Which pod addresses of a node are taken.
 //!
-//! Addresses are handed out in turn, so that a freed one comes back only after all others: clients that still hold the
-//! address of a dead pod then reach nobody rather than somebody else.
+//! Addresses are allocated in rotation, so that a freed one is reused only after all others: clients that still hold
+//! the address of a dead pod then fail rather than reach another pod.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -32,7 +32,7 @@ impl Pool {
         Some(self.node.pod_address(host))
     }
 
-    /// Gives an address back. One of another node, or one that is free, changes nothing.
+    /// Releases an address. Ignores free addresses and those of other nodes.
     pub fn release(&mut self, address: Ipv4Addr) {
         if NodeIndex::of_pod(address) == Some(self.node) {
             self.taken.remove(&address.octets()[3]);

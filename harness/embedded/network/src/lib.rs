@@ -11,9 +11,9 @@
 //! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it
 //! - [`services`]: Services and EndpointSlices compiled to nftables
 //! - [`policies`]: NetworkPolicies compiled to nftables
-//! - [`faults`]: cut, lossy and slow connections between some
+//! - [`faults`]: cuts, packet loss, delays and rate limits
 //! - [`dns`]: the `cluster.local` zone
-//! - [`outside`]: hosts that are not the cluster's
+//! - [`outside`]: simulated hosts outside the cluster
 //! - [`sweep`]: removes what a dead process left
 //! - [`netns`], [`netlink`], [`nft`]: the system calls
 

@@ -57,7 +57,7 @@ impl RouteSocket {
         self.request(Message::NewLink(message), 0).doing(|| format!("set interface {index} up"))
     }
 
-    /// Makes a veth pair: one end here, up, and its peer in the namespace that `peer_ns` refers to, down.
+    /// Creates a veth pair: one end here, up, and its peer in the namespace that `peer_ns` refers to, down.
     pub fn add_veth(&mut self, here: &VethEnd<'_>, peer: &VethEnd<'_>, peer_ns: BorrowedFd<'_>) -> Result<()> {
         let peer_message = end(peer, LinkMessageBuilder::default()).setns_by_fd(peer_ns.as_raw_fd()).build();
         let message = end(here, LinkMessageBuilder::<LinkUnspec>::new_with_info_kind(InfoKind::Veth))
@@ -65,7 +65,7 @@ impl RouteSocket {
             .up()
             .build();
         self.request(Message::NewLink(message), NLM_F_CREATE | NLM_F_EXCL)
-            .doing(|| format!("make the veth pair {} and {}", here.name, peer.name))
+            .doing(|| format!("create the veth pair {} and {}", here.name, peer.name))
     }
 
     /// Gives an interface an address of its own (`/32`).
@@ -81,7 +81,7 @@ impl RouteSocket {
         self.add_route(message).doing(|| format!("add a route to {}/{}", to.0, to.1))
     }
 
-    /// Removes such a route; one that is gone, also with its interface, is no error.
+    /// Removes a link route. Succeeds if the route or its interface is already gone.
     pub fn delete_link_route(&mut self, to: (Ipv4Addr, u8), index: u32) -> Result<()> {
         match self.request(Message::DelRoute(link_route(to, index).build()), 0) {
             Err(error)
@@ -93,13 +93,13 @@ impl RouteSocket {
         }
     }
 
-    /// A default route through a gateway that is on no network of ours.
+    /// Adds a default route through a gateway that is on no configured subnet (`onlink`).
     pub fn add_default_route(&mut self, gateway: Ipv4Addr, index: u32) -> Result<()> {
         let message = RouteMessageBuilder::<Ipv4Addr>::new().gateway(gateway).output_interface(index).onlink().build();
         self.add_route(message).doing(|| format!("add the default route through {gateway}"))
     }
 
-    /// In a routing table of its own, everything leaves by one interface.
+    /// Adds a default route through one interface to a separate routing table.
     pub fn route_all(&mut self, index: u32, table: u32) -> Result<()> {
         let all = RouteMessageBuilder::<Ipv4Addr>::new()
             .destination_prefix(Ipv4Addr::UNSPECIFIED, 0)
@@ -109,10 +109,10 @@ impl RouteSocket {
         self.add_route(all.build()).doing(|| format!("route everything to interface {index}"))
     }
 
-    /// Packets on their way through the namespace to a network leave by an interface where no other route leads there.
-    /// Local ones are refused, as without it. `table` is a routing table of its own.
+    /// Routes forwarded packets for a network to an interface when no other route matches. Locally generated packets
+    /// are still refused. `table` is a separate routing table.
     pub fn route_passing(&mut self, to: (Ipv4Addr, u8), index: u32, table: u32) -> Result<()> {
-        let doing = || format!("add a route to {}/{} for passing packets", to.0, to.1);
+        let doing = || format!("add a route to {}/{} for forwarded packets", to.0, to.1);
         self.add_route(link_route(to, index).table_id(table).build()).doing(doing)?;
         let mut rule = rule(table);
         rule.header.flags = RuleFlags::Invert;
@@ -120,23 +120,23 @@ impl RouteSocket {
         self.request(Message::NewRule(rule), NLM_F_CREATE | NLM_F_EXCL).doing(doing)
     }
 
-    /// Packets with a mark follow a routing table of their own. Those to addresses of the namespace itself do not.
+    /// Routes packets with a mark by a separate routing table, except those to the namespace's own addresses.
     pub fn route_marked(&mut self, mark: u32, table: u32) -> Result<()> {
         self.request(Message::NewRule(mark_rule(mark, table)), NLM_F_CREATE | NLM_F_EXCL)
             .doing(|| format!("route packets with mark {mark:#x}"))
     }
 
-    /// Ends that.
+    /// Removes the rule that `route_marked` added.
     pub fn unroute_marked(&mut self, mark: u32, table: u32) -> Result<()> {
         self.request(Message::DelRule(mark_rule(mark, table)), 0)
-            .doing(|| format!("route packets with mark {mark:#x} as others"))
+            .doing(|| format!("remove the routing rule for mark {mark:#x}"))
     }
 
     fn add_route(&mut self, message: RouteMessage) -> io::Result<()> {
         self.request(Message::NewRoute(message), NLM_F_CREATE | NLM_F_REPLACE)
     }
 
-    /// A neighbour whose link address is known, so that nobody asks for it.
+    /// Adds a permanent neighbour entry, so that no ARP request is sent.
     pub fn add_neighbour(&mut self, index: u32, address: Ipv4Addr, mac: [u8; 6]) -> Result<()> {
         let mut message = NeighbourMessage::default();
         message.header.family = AddressFamily::Inet;
@@ -180,7 +180,7 @@ fn mark_rule(mark: u32, table: u32) -> RuleMessage {
     rule
 }
 
-/// That packets follow a routing table.
+/// A rule that selects a routing table.
 fn rule(table: u32) -> RuleMessage {
     let mut rule = RuleMessage::default();
     rule.header.family = AddressFamily::Inet;

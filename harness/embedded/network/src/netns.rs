@@ -1,10 +1,10 @@
-//! Network namespaces: made on a thread of their own, kept by an open file, entered by further threads.
+//! Network namespaces: created on a dedicated thread, kept alive by an open file, entered by further threads.
 //!
-//! A namespace is not mounted unless somebody asks for it: each container's runtime copies and reads the whole mount
-//! table, so a mount for each pod would make every further pod dearer.
+//! A namespace is only mounted on request: each container's runtime copies and reads the whole mount table, so a mount
+//! for each pod would make every further pod more expensive.
 //!
-//! `unshare` and `setns` change the calling thread only. A thread that changed its namespace is never given back to a
-//! pool: it does its work and ends.
+//! `unshare` and `setns` change the calling thread only. A thread that changed its namespace is never returned to a
+//! pool: it does its work and exits.
 
 use std::fs::{self, File};
 use std::io;
@@ -29,10 +29,10 @@ pub struct NetNs {
 }
 
 impl NetNs {
-    /// Makes a namespace and runs `set_up` in it. Blocks for some milliseconds.
+    /// Creates a namespace and runs `set_up` in it. Blocks for some milliseconds.
     pub fn create<T: Send>(set_up: impl FnOnce() -> Result<T> + Send) -> Result<(Self, T)> {
         on_thread(|| {
-            unshare(CloneFlags::CLONE_NEWNET).doing(|| "make a network namespace")?;
+            unshare(CloneFlags::CLONE_NEWNET).doing(|| "create a network namespace")?;
             let done = set_up()?;
             let file = File::open("/proc/thread-self/ns/net").doing(|| "open a new network namespace")?;
             let path = format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into();
@@ -40,7 +40,7 @@ impl NetNs {
         })
     }
 
-    /// Mounts the namespace at `path`, which must not be there yet: others find it there, and it stays until it is
+    /// Mounts the namespace at `path`, which must not exist yet. Other processes can open it there until it is
     /// unmounted.
     pub fn mount_at(self, path: &Path) -> Result<Self> {
         File::create_new(path).doing(|| format!("create {}", path.display()))?;
@@ -54,13 +54,13 @@ impl NetNs {
         Self::open(path)
     }
 
-    /// A namespace made earlier.
+    /// Opens an existing namespace.
     pub fn open(path: &Path) -> Result<Self> {
         let file = File::open(path).doing(|| format!("open network namespace {}", path.display()))?;
         Ok(Self { path: path.to_owned(), file: Arc::new(file) })
     }
 
-    /// Where processes of this PID namespace find it, as long as this is not dropped.
+    /// The namespace's path for processes of this PID namespace, valid until this is dropped.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -83,7 +83,7 @@ impl NetNs {
         let namespace = self.clone();
         thread::Builder::new()
             .name("netns".into())
-            // The receiver is gone when nobody waits any more: then nobody wants the result.
+            // If the receiver was dropped, the result is not needed.
             .spawn(move || sender.send(namespace.enter().and_then(|()| work())).is_ok())
             .doing(|| "start a thread")?;
         receiver.await.map_err(io::Error::other).doing(|| format!("work inside {}", self.path.display()))?
@@ -117,7 +117,7 @@ impl NetNs {
     }
 }
 
-/// Unmounts and removes the file of a namespace. One that is gone is no error.
+/// Unmounts and removes the file of a namespace. Succeeds if it does not exist.
 ///
 /// The namespace itself vanishes with its last process and open file.
 pub fn remove(path: &Path) -> Result<()> {
@@ -134,7 +134,7 @@ pub fn remove(path: &Path) -> Result<()> {
     }
 }
 
-/// Runs `work` on a thread that ends afterwards.
+/// Runs `work` on a thread that exits afterwards.
 fn on_thread<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     thread::scope(|scope| {
         let thread = thread::Builder::new().name("netns".into()).spawn_scoped(scope, work);

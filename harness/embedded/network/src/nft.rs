@@ -1,4 +1,4 @@
-//! nftables: [`table`] says what is to be loaded; `nft` loads it in one transaction, all or nothing.
+//! nftables: [`table`] describes the rules; `nft` loads them in one atomic transaction.
 
 pub mod table;
 
@@ -9,7 +9,7 @@ use crate::error::{Doing, Result};
 use crate::netns::NetNs;
 use table::Table;
 
-/// A table of the kernel, and what is known to be in it.
+/// A table in the kernel, and its last known content.
 pub(crate) struct LoadedTable {
     /// Names the table in errors.
     what: &'static str,
@@ -17,7 +17,7 @@ pub(crate) struct LoadedTable {
 }
 
 impl LoadedTable {
-    /// Nothing is known yet: the first load replaces everything.
+    /// Starts with unknown content: the first load replaces everything.
     pub fn new(what: &'static str) -> Self {
         Self { what, content: None }
     }
@@ -46,7 +46,7 @@ pub(crate) async fn load(namespace: &NetNs, what: &'static str, rules: String) -
     run(namespace, what, ["-f", "-"].map(str::to_owned).to_vec(), rules).await.map(drop)
 }
 
-/// What `nft --json` answers to a command.
+/// Runs a command with `nft --json` and parses its output.
 pub(crate) async fn ask(namespace: &NetNs, what: &'static str, command: Vec<String>) -> Result<serde_json::Value> {
     let arguments = std::iter::once("--json".to_owned()).chain(command).collect();
     let output = run(namespace, what, arguments, String::new()).await?;
@@ -72,7 +72,7 @@ fn execute(arguments: &[String], input: &str) -> io::Result<Vec<u8>> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // Writing fails when nft ends early: then its last words, below, say why. It reads everything before it answers.
+    // Writing fails when nft exits early; its stderr, below, then has the reason. It reads all input before it answers.
     let written = nft.stdin.take().map_or(Ok(()), |mut stdin| stdin.write_all(input.as_bytes()));
     let Output { status, stdout, stderr } = nft.wait_with_output()?;
     if status.success() {

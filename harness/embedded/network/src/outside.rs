@@ -1,9 +1,9 @@
-//! Hosts that are not the cluster's, for what may or may not leave it: sockets in the cluster's own namespace, so that
-//! no packet leaves the machine.
+//! Simulated hosts outside the cluster, for egress tests. They are sockets in the cluster's own namespace, so that no
+//! packet leaves the machine.
 //!
 //! | host | address | answers |
 //! |---|---|---|
-//! | `outside` | `192.0.2.10` | HTTP on 80/tcp; what it is told on 53/tcp, 443/tcp, 53/udp, 443/udp |
+//! | `outside` | `192.0.2.10` | HTTP on 80/tcp; echo on 53/tcp, 443/tcp, 53/udp, 443/udp |
 //! | `metadata` | `169.254.169.254` | HTTP on 80/tcp, like a cloud's metadata service |
 
 use std::io;
@@ -18,10 +18,10 @@ use crate::address::{METADATA, OUTSIDE};
 use crate::error::Result;
 use crate::netns::NetNs;
 
-/// Web servers answer here; other ports repeat what they are told.
+/// The HTTP port; all other ports echo.
 const HTTP: u16 = 80;
 
-/// No request that is worth an answer is longer.
+/// The maximum length of a request, in bytes.
 const LONGEST: usize = 4096;
 
 /// A host outside the cluster.
@@ -38,7 +38,7 @@ pub const HOSTS: [Host; 2] = [
     Host { name: "metadata", address: METADATA, tcp: &[HTTP], udp: &[] },
 ];
 
-/// Plays the hosts until `shutdown`. Their sockets are bound when this returns; the returned future does the work.
+/// Serves the hosts until `shutdown`. Their sockets are bound when this returns; the returned future does the work.
 pub(crate) async fn serve(namespace: &NetNs, shutdown: CancellationToken) -> Result<impl Future<Output = ()> + use<>> {
     let mut servers = JoinSet::new();
     for host in HOSTS {
@@ -64,14 +64,14 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) if port == HTTP => drop(connections.spawn(answer(stream, name))),
                 Ok((stream, _)) => drop(connections.spawn(repeat(stream))),
-                Err(error) => tracing::debug!(%error, "a host outside could not accept a connection"),
+                Err(error) => tracing::debug!(%error, "a simulated external host could not accept a connection"),
             },
             Some(_) = connections.join_next() => {}
         }
     }
 }
 
-/// One answer to whatever is asked.
+/// Answers any HTTP request with the host's name.
 async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
     let mut request = Vec::new();
     while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < LONGEST {
@@ -93,7 +93,7 @@ async fn repeat(mut stream: TcpStream) -> io::Result<()> {
 async fn repeat_datagrams(socket: UdpSocket) {
     let mut buffer = [0; LONGEST];
     loop {
-        // What cannot be answered is lost, as datagrams are.
+        // Errors are ignored: datagrams may be lost.
         if let Ok((length, from)) = socket.recv_from(&mut buffer).await {
             let _ = socket.send_to(&buffer[..length], from).await;
         }

@@ -1,7 +1,7 @@
 //! Removes what a cluster's network left on the host: the file that its namespace is mounted on.
 //!
 //! Interfaces, routes, rules and sockets live in the namespaces, which vanish when nothing refers to them any more:
-//! processes must be ended before, by whoever started them.
+//! the caller must terminate the processes first.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -10,8 +10,8 @@ use std::path::Path;
 use crate::error::{Doing, Error};
 use crate::netns;
 
-/// Unmounts and removes every namespace file in `directory`, and the directory; goes on after errors and returns them
-/// all. A directory that is gone is no error.
+/// Unmounts and removes every namespace file in `directory`, and the directory; continues after errors and returns them
+/// all. Succeeds if the directory does not exist.
 pub fn sweep(directory: &Path) -> Vec<Error> {
     let mut errors = Vec::new();
     let entries = match fs::read_dir(directory) {

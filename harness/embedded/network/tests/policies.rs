@@ -31,7 +31,7 @@ fn compiled_with(world: &World, newcomers: &[Ipv4Addr]) -> Rules {
     })
 }
 
-/// What rules do to a packet that opens a connection.
+/// Whether the rules allow a packet that opens a connection.
 fn passes(rules: &Rules, from: Ipv4Addr, to: Ipv4Addr, protocol: Protocol, port: u16) -> bool {
     if rules.always.contains(&(from, to)) {
         return true;
@@ -50,7 +50,7 @@ fn passes(rules: &Rules, from: Ipv4Addr, to: Ipv4Addr, protocol: Protocol, port:
         && rules.ingress.get(&to).is_none_or(|place| through(*place, Direction::Ingress, from))
 }
 
-/// Everybody who talks: pods, nodes, a host outside, the API server.
+/// All sources and destinations: pods, nodes, external hosts, the API server.
 fn parties(world: &World) -> Vec<Ipv4Addr> {
     let others = [[10, 200, 0, 1], [10, 200, 0, 2], [10, 200, 0, 254], [192, 0, 2, 10], [169, 254, 169, 254]];
     world.pods.iter().map(|pod| pod.address).chain(others.map(Ipv4Addr::from)).collect()
@@ -155,7 +155,7 @@ fn each_kind_of_ingress_rule_has_its_rule_in_the_chain() {
             vec!["ip saddr @peers sctp dport { 7 } accept", "drop"],
             "elements = { 10.244.1.2 }",
         ),
-        // Nobody whom the policy selects has a port of this name.
+        // No pod that the policy selects has a port of this name.
         (json!({"ports": [{"port": "http"}]}), vec!["drop"], ""),
     ] {
         let spec = json!({"podSelector": {"matchLabels": {"app": "db"}}, "ingress": [rule]});
@@ -167,7 +167,7 @@ fn each_kind_of_ingress_rule_has_its_rule_in_the_chain() {
 }
 
 #[test]
-fn what_newcomers_will_be_allowed_is_refused_unless_everybody_is() {
+fn newcomers_are_rejected_unless_all_peers_are_allowed() {
     for (rule, expected) in [
         (
             json!({"from": [{"podSelector": {"matchLabels": {"app": "web"}}}], "ports": [{"port": 80}]}),

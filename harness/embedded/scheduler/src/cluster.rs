@@ -17,7 +17,7 @@ use crate::pod::{Amounts, PodInfo, amounts};
 pub struct NodeInfo {
     pub object: Object,
     pub allocatable: Amounts,
-    /// By uid. Pods that have ended are not here: they use nothing.
+    /// Keyed by uid. Terminated pods are omitted: they use no resources.
     pub pods: BTreeMap<String, Arc<PodInfo>>,
 }
 
@@ -51,7 +51,7 @@ impl Cluster {
     pub const RESOURCES: [GroupResource; 6] =
         [NODES, NAMESPACES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES, POD_DISRUPTION_BUDGETS];
 
-    /// Takes in an object other than a pod.
+    /// Adds or updates an object other than a pod.
     pub fn put(&mut self, resource: &GroupResource, object: Object) {
         if *resource == NODES {
             self.put_node(object);

@@ -1,4 +1,4 @@
-//! The decision about one pod.
+//! The scheduling decision for one pod.
 
 use std::sync::Arc;
 
@@ -9,20 +9,20 @@ use crate::{message, preempt, score};
 
 #[derive(Clone, Debug)]
 pub enum Decision {
-    /// Run it there, once the claims are seen to.
+    /// Bind the pod to this node, after binding or provisioning its claims.
     Place { node: String, claims: Vec<ClaimPlan> },
-    /// No node will do. `message` says why, as Kubernetes words it.
+    /// No node fits. `message` says why, in Kubernetes' wording.
     Unschedulable { message: String, preemption: Option<Preemption> },
 }
 
-/// Pods of lower priority that make room on a node when they go.
+/// Lower-priority pods whose deletion makes room on a node.
 #[derive(Clone, Debug)]
 pub struct Preemption {
     pub node: String,
     pub victims: Vec<Arc<PodInfo>>,
 }
 
-/// Decides where a pod should run. Does nothing about it.
+/// Decides where a pod should run, without side effects.
 pub fn schedule(pod: &PodInfo, cluster: &Cluster) -> Decision {
     let nodes = cluster.nodes.len();
     if nodes == 0 {

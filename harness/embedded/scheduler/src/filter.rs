@@ -1,7 +1,7 @@
 //! The rules that a node must meet before a pod may run on it.
 //!
-//! What depends on the pod and the cluster but not on the node is worked out once ([`prepare`]); [`check`] then asks
-//! the rules in the order of the default profile, and the first one that objects gives the reasons.
+//! Node-independent state is computed once ([`prepare`]); [`check`] then runs the filters in the order of the default
+//! profile, and the first one that fails gives the reasons.
 
 mod node;
 mod pods;
@@ -16,7 +16,7 @@ pub use volumes::{ClaimPlan, VolumeRules};
 use crate::cluster::{Cluster, NodeInfo};
 use crate::pod::PodInfo;
 
-/// Why a node will not do.
+/// Why a node does not fit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     pub reasons: Vec<String>,
@@ -34,7 +34,7 @@ impl Rejection {
     }
 }
 
-/// What the rules need to know beyond the node.
+/// Node-independent state for the filters.
 pub struct Prepared {
     /// Required node affinity by name leaves only these nodes.
     only: Option<Vec<String>>,
@@ -43,7 +43,7 @@ pub struct Prepared {
     volumes: VolumeRules,
 }
 
-/// Works out what is the same for every node. The error says why no node will do.
+/// Computes the node-independent state. The error says why no node can fit.
 pub fn prepare(pod: &PodInfo, cluster: &Cluster) -> Result<Prepared, String> {
     Ok(Prepared {
         only: node::named_nodes(pod)?,
@@ -53,7 +53,7 @@ pub fn prepare(pod: &PodInfo, cluster: &Cluster) -> Result<Prepared, String> {
     })
 }
 
-/// Whether the pod may run on this node, and what is to be done about its unbound claims there.
+/// Checks whether the pod may run on this node, and returns the plans for its unbound claims there.
 pub fn check(
     pod: &PodInfo,
     node: &NodeInfo,

@@ -4,9 +4,9 @@
 //! - [`decide`]: [`decide::schedule`], from a pod and a cluster to a [`decide::Decision`]
 //! - [`filter`]: the rules that a node must meet, one file each
 //! - [`score`]: which of several nodes is best
-//! - [`preempt`]: which pods of lower priority would have to go
+//! - [`preempt`]: which lower-priority pods would have to be preempted
 //! - [`message`]: why a pod does not fit, in the words of Kubernetes
-//! - [`queue`]: whose turn it is
+//! - [`queue`]: the order of pending pods
 //! - [`worker`]: the loop
 //!
 //! Rules: kubernetes.io/docs/concepts/scheduling-eviction and kubernetes.io/docs/reference/scheduling/config.

@@ -13,12 +13,12 @@ pub fn unavailable<'a>(nodes: usize, reasons: impl Iterator<Item = &'a str>) -> 
     format!("0/{nodes} nodes are available: {}.", parts.join(", "))
 }
 
-/// What a person reads when no node will do and preemption was considered.
+/// The message when no node fits and preemption was considered.
 pub fn with_preemption(nodes: &str, preemption: &str) -> String {
     format!("{nodes} no new claims to deallocate, preemption: {preemption}")
 }
 
-/// When something is wrong with the pod itself, whatever the node.
+/// The message when the pod itself is unschedulable, on any node.
 pub fn hopeless(nodes: usize, why: &str) -> String {
     format!("0/{nodes} nodes are available: {why}. not found")
 }

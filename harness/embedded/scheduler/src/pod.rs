@@ -31,7 +31,7 @@ pub struct PodInfo {
     pub spread: Vec<Spread>,
 }
 
-/// A port of a node that a container wants.
+/// A host port that a container requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostPort {
     pub ip: String,
@@ -117,7 +117,7 @@ impl PodTerm {
         }
     }
 
-    /// Whether the term speaks of this pod. `labels_of` gives the labels of a namespace.
+    /// Whether the term selects this pod. `labels_of` gives the labels of a namespace.
     pub fn matches<'a>(&self, pod: &PodInfo, labels_of: impl Fn(&str) -> Option<&'a BTreeMap<String, String>>) -> bool {
         let in_namespace = || {
             self.namespaces.contains(pod.namespace())

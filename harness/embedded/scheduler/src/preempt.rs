@@ -1,4 +1,4 @@
-//! Which pods of lower priority would have to go so that a pod fits, and on which node that hurts least.
+//! Preemption: which lower-priority pods must be deleted so that a pod fits, and on which node that costs least.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use crate::pod::PodInfo;
 const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
 const NOT_HELPFUL: &str = "Preemption is not helpful for scheduling";
 
-/// The node and the victims, or the sentence that says why there are none.
+/// The node and the victims, or the message that says why there are none.
 pub fn consider(pod: &PodInfo, cluster: &Cluster, rejections: &[(&NodeInfo, Rejection)]) -> Result<Preemption, String> {
     if str_at(&pod.object, "/spec/preemptionPolicy") == "Never" {
         return Err("not eligible due to preemptionPolicy=Never.".into());
@@ -37,8 +37,8 @@ pub fn consider(pod: &PodInfo, cluster: &Cluster, rejections: &[(&NodeInfo, Reje
             Err(why_not) => reasons.extend(why_not),
         }
     }
-    let least_harm = candidates.into_iter().min_by_key(|candidate| harm(&candidate.victims, cluster));
-    least_harm.ok_or_else(|| message::unavailable(cluster.nodes.len(), reasons.iter().map(String::as_str)))
+    let cheapest = candidates.into_iter().min_by_key(|candidate| cost(&candidate.victims, cluster));
+    cheapest.ok_or_else(|| message::unavailable(cluster.nodes.len(), reasons.iter().map(String::as_str)))
 }
 
 /// An earlier preemption for this pod is under way.
@@ -49,8 +49,8 @@ fn room_is_being_made(pod: &PodInfo, cluster: &Cluster) -> bool {
     })
 }
 
-/// The fewest pods of lower priority that make room on a node: all go, then as many as possible are spared, the more
-/// important first.
+/// The fewest lower-priority pods whose removal makes room on a node: all are removed, then as many as possible are
+/// reprieved, higher priority first.
 fn victims(pod: &PodInfo, node: &str, cluster: &Cluster) -> Result<Vec<Arc<PodInfo>>, Vec<String>> {
     let mut without = cluster.clone();
     let pods = cluster.nodes.get(node).map(|info| info.pods.values().cloned().collect::<Vec<_>>()).unwrap_or_default();
@@ -85,8 +85,8 @@ fn started(pod: &PodInfo) -> String {
     str_at(&pod.object, "/status/startTime").to_owned()
 }
 
-/// Broken budgets weigh most, then the importance of the victims, then their number.
-fn harm(victims: &[Arc<PodInfo>], cluster: &Cluster) -> (usize, i64, i64, usize) {
+/// The cost of a preemption: PDB violations weigh most, then the victims' priority, then their number.
+fn cost(victims: &[Arc<PodInfo>], cluster: &Cluster) -> (usize, i64, i64, usize) {
     let highest = victims.iter().map(|v| v.priority).max().unwrap_or(i64::MIN);
     (broken_budgets(victims, cluster), highest, victims.iter().map(|v| v.priority).sum(), victims.len())
 }

@@ -1,5 +1,5 @@
-//! Whose turn it is: pods in order of priority, then of arrival. Pods that fit nowhere wait aside until something
-//! changes that could help them, and then keep their place in line.
+//! The scheduling queue: pods in order of priority, then of arrival. Unschedulable pods are set aside until a change
+//! could help them, and keep their position.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -18,7 +18,7 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// In line, at the place it had if it was here before.
+    /// Enqueues a pod, at its previous position if it had one.
     pub fn add(&mut self, pod: Arc<PodInfo>) {
         let arrival = self.places.get(pod.uid()).map(|(_, arrival)| *arrival).unwrap_or_else(|| {
             self.arrivals += 1;
@@ -35,14 +35,14 @@ impl Queue {
         self.line.pop_first().map(|(_, pod)| pod)
     }
 
-    /// Waits for [`Queue::recall`].
+    /// Parks an unschedulable pod until [`Queue::recall`].
     pub fn set_aside(&mut self, pod: Arc<PodInfo>) {
         if let Some(place) = self.places.get(pod.uid()) {
             self.aside.insert(*place, pod);
         }
     }
 
-    /// Everybody who waits aside is in line again.
+    /// Requeues all pods that were set aside.
     pub fn recall(&mut self) {
         self.line.append(&mut self.aside);
     }
@@ -52,7 +52,7 @@ impl Queue {
         self.places.remove(uid);
     }
 
-    /// Replaces a pod that is listed by its newer self, where it is. False when it is not listed.
+    /// Replaces a queued pod with its newer version, in place. False if it is not queued.
     pub fn refresh(&mut self, pod: &Arc<PodInfo>) -> bool {
         let Some(place) = self.places.get(pod.uid()) else { return false };
         let listed = self.line.get_mut(place).or_else(|| self.aside.get_mut(place));
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waited_aside_keeps_its_place() {
+    fn unschedulable_pods_keep_their_position() {
         let mut queue = Queue::default();
         queue.add(pod("a", 0));
         let a = queue.pop().unwrap();

@@ -1,7 +1,7 @@
-//! Which of several nodes is best.
+//! Scores the nodes that fit a pod.
 //!
-//! Each criterion gives a node 0 to 100 points; they are weighted as in the default profile. Of equals the node with
-//! fewer pods wins, then the first by name: the same cluster always gives the same answer.
+//! Each criterion gives a node 0 to 100 points, weighted as in the default profile. Ties go to the node with fewer
+//! pods, then to the first by name, so the result is deterministic.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};

@@ -1,4 +1,4 @@
-//! The loop: takes in what changes, decides about the pods in line, writes the outcome.
+//! The scheduler loop: processes changes, schedules queued pods, writes the outcome.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ pub async fn run(api: Arc<dyn Api>, shutdown: CancellationToken) {
     }
 }
 
-/// The scheduler with what it knows. Driven by [`run`], or step by step in tests.
+/// The scheduler and its state. Driven by [`run`], or step by step in tests.
 pub struct Worker {
     api: Arc<dyn Api>,
     actor: Actor,
@@ -64,7 +64,7 @@ impl Worker {
         }
     }
 
-    /// Takes in what has changed and decides about one pod. False when there was none.
+    /// Processes pending changes and schedules one pod. False if the queue was empty.
     pub fn step(&mut self) -> bool {
         let changes = self.informer.drain(&mut self.view);
         self.take_in(&changes);
@@ -120,7 +120,7 @@ impl Worker {
 
     fn take_in_pod(&mut self, change: &Change) {
         let Some(after) = &change.after else { return self.forget(object::uid(change.object())) };
-        // A pod that was deleted and made again under the same name is another one.
+        // A pod that was recreated under the same name is a different pod.
         if let Some(before) = &change.before
             && object::uid(before) != object::uid(after)
         {
@@ -198,7 +198,7 @@ impl Worker {
                 .iter()
                 .map(|name| self.cluster.get(&PERSISTENT_VOLUME_CLAIMS, pod.namespace(), name))
                 .collect();
-            // Nodes believe the phase only.
+            // Kubelets only check the phase.
             let usable = |claim: &Object| volume_match::is_bound(claim) && str_at(claim, "/status/phase") == "Bound";
             let all_bound = claims.iter().all(|claim| claim.is_some_and(usable));
             let lost = claims.iter().any(|claim| claim.is_none_or(|c| object::is_deleting(c)))
@@ -240,7 +240,7 @@ impl Worker {
         }
     }
 
-    /// What failed is tried again when something changes; what is gone is forgotten by its deletion.
+    /// Parks a pod for a retry after the next change; a deleted pod is dropped by its deletion event.
     fn set_aside_after_error(&mut self, pod: Arc<PodInfo>, status: &Status) {
         if !status.is_not_found() {
             tracing::warn!(pod = pod.name(), namespace = pod.namespace(), %status, "cannot bind");

@@ -1,4 +1,4 @@
-//! What must hold whatever pods come in whatever order.
+//! Property tests: invariants for any pods in any order.
 
 mod common;
 
@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug)]
-struct Wish {
+struct PodSpec {
     cpu: i64,
     memory: i64,
     app: usize,
@@ -15,7 +15,7 @@ struct Wish {
     host_port: Option<i64>,
 }
 
-fn wishes() -> impl Strategy<Value = Vec<Wish>> {
+fn wishes() -> impl Strategy<Value = Vec<PodSpec>> {
     let wish = (
         0..3000_i64,
         0..4096_i64,
@@ -23,11 +23,11 @@ fn wishes() -> impl Strategy<Value = Vec<Wish>> {
         prop::option::of(0..3_usize),
         prop::option::weighted(0.2, 8000..8003_i64),
     )
-        .prop_map(|(cpu, memory, app, apart_from, host_port)| Wish { cpu, memory, app, apart_from, host_port });
+        .prop_map(|(cpu, memory, app, apart_from, host_port)| PodSpec { cpu, memory, app, apart_from, host_port });
     prop::collection::vec(wish, 1..40)
 }
 
-fn as_pod(index: usize, wish: &Wish) -> Value {
+fn as_pod(index: usize, wish: &PodSpec) -> Value {
     let mut spec = json!({"containers": [{"name": "c",
         "resources": {"requests": {"cpu": format!("{}m", wish.cpu), "memory": format!("{}Mi", wish.memory)}}}]});
     if let Some(port) = wish.host_port {
@@ -70,7 +70,7 @@ proptest! {
     fn a_pod_is_refused_only_where_it_really_does_not_fit(wishes in wishes()) {
         let mut cluster = cluster([node("node0", json!({}))]);
         for (index, wish) in wishes.iter().enumerate() {
-            let pod = as_pod(index, &Wish { apart_from: None, host_port: None, ..wish.clone() });
+            let pod = as_pod(index, &PodSpec { apart_from: None, host_port: None, ..wish.clone() });
             let (cpu, memory) = (info(pod.clone()).requests["cpu"], info(pod.clone()).requests["memory"]);
             let only = &cluster.nodes["node0"];
             let room = cpu <= only.allocatable["cpu"] - only.requested("cpu")

@@ -1,4 +1,4 @@
-//! Which of several nodes is taken, and who has to make room.
+//! Tests of node scoring and preemption.
 
 mod common;
 

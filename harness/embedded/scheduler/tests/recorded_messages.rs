@@ -29,7 +29,7 @@ fn spread(extra: Value) -> Value {
 }
 
 #[test]
-fn what_is_short_is_named() {
+fn insufficient_resources_are_named() {
     for (requests, short) in [
         (json!({"cpu": "1000"}), "4 Insufficient cpu"),
         (json!({"cpu": "1000", "memory": "100Ti"}), "4 Insufficient cpu, 4 Insufficient memory"),
@@ -41,7 +41,7 @@ fn what_is_short_is_named() {
 }
 
 #[test]
-fn what_would_fit_an_empty_node_makes_preemption_thinkable() {
+fn preemption_is_considered_if_the_pod_fits_an_empty_node() {
     let mut cluster = four_nodes();
     for n in 0..4 {
         place(&mut cluster, requesting(&format!("p{n}"), json!({"cpu": "3"}))).unwrap();
@@ -93,7 +93,7 @@ fn anti_affinity_of_pods_that_run_is_respected_too() {
 }
 
 #[test]
-fn required_affinity_needs_company_unless_the_pod_is_its_own() {
+fn required_affinity_needs_a_match_unless_the_pod_matches_itself() {
     let near = |app: &str| pod("near", json!({"app": "self"}), term("podAffinity", app));
     assert_eq!(
         place(&mut four_nodes(), near("none")).unwrap_err(),

@@ -82,7 +82,7 @@ fn a_binding_is_announced_and_marked() {
 }
 
 #[test]
-fn a_pod_that_fits_nowhere_is_told_once_and_tried_again_when_room_appears() {
+fn unschedulable_pod_gets_one_event_and_is_retried_when_room_appears() {
     let mut harness = Harness::with_nodes(1);
     harness.create(&PODS, "ns", requesting("first", json!({"cpu": "3"})));
     harness.settle();

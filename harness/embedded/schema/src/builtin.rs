@@ -27,7 +27,7 @@ impl Schemas {
         SCHEMAS.get_or_init(|| compile(&Self::definitions().into_iter().chain(outlines::definitions()).collect()))
     }
 
-    /// The published OpenAPI definitions by name, read anew at each call: nothing but discovery wants them.
+    /// The published OpenAPI definitions by name, parsed on each call: only discovery needs them.
     pub fn definitions() -> JsonMap<String, Value> {
         let mut document: Value = serde_json::from_slice(DOCUMENT).unwrap_or_default();
         match document["schemas"].take() {

@@ -77,7 +77,7 @@ fn structure(entries: &mut JsonMap<String, Value>, fields: &Fields) {
     }
 }
 
-/// What is written for a field that is not set.
+/// The value that is serialized for an unset field.
 fn unset(field: &Field) -> Option<Value> {
     if field.zero == Zero::Null {
         return Some(Value::Null);

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::model::{Shape, Text, Type, TypeRef};
 
-/// What a document has that its schema does not allow.
+/// The schema violations of a document.
 #[derive(Debug, Default, PartialEq)]
 pub struct Findings {
     /// The first value of a wrong type: `json: cannot unmarshal ...`.
@@ -30,7 +30,7 @@ struct Walk {
     owner: String,
     /// Field names from the root, without list indexes and map keys, as the decoder reports them.
     fields: Vec<String>,
-    /// The same with indexes and keys, as strict decoding reports it.
+    /// The path with indexes and keys, as strict decoding reports it.
     path: String,
 }
 
@@ -172,7 +172,7 @@ fn fits(value: &Value, bits: u8) -> bool {
     }
 }
 
-/// What the decoder calls a value; numbers that do not fit are shown.
+/// The decoder's name for a value's type; numbers that do not fit are shown.
 fn kind(value: &Value, show_number: bool) -> String {
     match value {
         Value::Null => "null".into(),

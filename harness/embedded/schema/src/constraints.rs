@@ -1,4 +1,4 @@
-//! What the schema of a custom resource demands of a value beyond its shape, and the problems of values that fall short.
+//! Value validations of custom resource schemas, beyond their shape.
 
 use regex::Regex;
 use serde_json::Value;
@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::cause;
 use crate::model::{KindSchema, ListKind, Shape, Text, Type};
 
-/// Value validations of a structural schema. Bounds are inclusive unless said otherwise.
+/// Value validations of a structural schema. Bounds are inclusive unless marked exclusive.
 #[derive(Debug, Default)]
 pub struct Constraints {
     pub nullable: bool,
@@ -31,9 +31,9 @@ impl Constraints {
             schema[key].as_f64().map(|bound| (bound, schema[exclusive].as_bool().unwrap_or(false)))
         };
         let pattern = match schema["pattern"].as_str() {
-            Some(pattern) => {
-                Some(Regex::new(&of_go(pattern)).map_err(|error| format!("pattern {pattern:?}: {error}"))?)
-            }
+            Some(pattern) => Some(
+                Regex::new(&translate_go_pattern(pattern)).map_err(|error| format!("pattern {pattern:?}: {error}"))?,
+            ),
             None => None,
         };
         let constraints = Self {
@@ -49,10 +49,10 @@ impl Constraints {
             min_properties: number("minProperties"),
             max_properties: number("maxProperties"),
         };
-        Ok(constraints.says_something().then(|| Box::new(constraints)))
+        Ok(constraints.has_any().then(|| Box::new(constraints)))
     }
 
-    fn says_something(&self) -> bool {
+    fn has_any(&self) -> bool {
         let counts = [self.min_length, self.max_length, self.min_items, self.max_items];
         let sizes = [self.min_properties, self.max_properties];
         self.nullable
@@ -221,9 +221,9 @@ fn kind(value: &Value) -> &'static str {
     }
 }
 
-/// A pattern in Go's syntax, which API servers use, in that of this library. In a class, `[`, `&` and `~` stand for themselves there
-/// and are operators here.
-fn of_go(pattern: &str) -> String {
+/// Translates a pattern from Go's syntax, which API servers use, to that of the `regex` crate. In a character class,
+/// `[`, `&` and `~` are literals in Go and operators here.
+fn translate_go_pattern(pattern: &str) -> String {
     let mut translated = String::with_capacity(pattern.len());
     let (mut in_class, mut rest) = (false, pattern.chars().peekable());
     while let Some(letter) = rest.next() {
@@ -236,7 +236,7 @@ fn of_go(pattern: &str) -> String {
                 in_class = true;
                 translated.push(letter);
                 translated.extend(rest.next_if_eq(&'^'));
-                // The first one does not end the class.
+                // A leading `]` does not close the class.
                 translated.extend(rest.next_if_eq(&']').map(|_| "\\]").into_iter().flat_map(str::chars));
             }
             '[' if rest.peek() == Some(&':') => {
@@ -267,7 +267,7 @@ mod tests {
             (r"^[[:alpha:]_]+$", "ab_", "1"),
             (r"^[a-z]([-a-z0-9]*[a-z0-9])?$", "a-b", "a-"),
         ] {
-            let regex = Regex::new(&of_go(pattern)).unwrap();
+            let regex = Regex::new(&translate_go_pattern(pattern)).unwrap();
             assert!(regex.is_match(fits) && !regex.is_match(does_not), "{pattern}");
         }
     }

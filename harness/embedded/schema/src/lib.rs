@@ -1,4 +1,4 @@
-//! What Kubernetes knows about the shape and meaning of its objects, as pure functions over JSON values.
+//! Kubernetes object schemas, defaulting, validation and patching, as pure functions over JSON values.
 //!
 //! The way of a request body: [`decode::decode`] (or [`patch::apply`], or [`managed::apply`]) gives a canonical object,
 //! [`KindSchema::default_object`] fills it in, [`KindSchema::validate_create`] or [`KindSchema::validate_update`] judge
@@ -6,7 +6,7 @@
 //!
 //! - [`model`]: the compact form of schemas; [`Gvk`], [`KindSchema`]
 //! - [`builtin`]: schemas of the built-in kinds, from the published OpenAPI; [`Schemas::builtin`]
-//! - [`outlines`]: the same in outline, of kinds that are stored and have no effect
+//! - [`outlines`]: outline schemas for kinds that are stored but have no effect
 //! - [`crd`], [`constraints`]: structural schemas of custom resources
 //! - [`text`]: JSON text, with duplicate keys noticed
 //! - [`check`]: wrong types and unknown fields
@@ -51,7 +51,7 @@ impl KindSchema {
         canonical::canonicalize(self, object);
     }
 
-    /// Fills in what the author left to Kubernetes. Idempotent; expects a canonical object and leaves one.
+    /// Applies defaults. Idempotent; expects a canonical object and leaves one.
     pub fn default_object(&self, object: &mut Value) {
         if self.custom {
             crd::default_custom(self, object);

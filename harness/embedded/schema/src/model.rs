@@ -21,7 +21,7 @@ impl Gvk {
         Self { group: group.into(), version: version.into(), kind: kind.into() }
     }
 
-    /// What an object says it is. An `apiVersion` without a slash is a version of the core group.
+    /// The GVK that an object declares. An `apiVersion` without a slash is a version of the core group.
     pub fn of(object: &Value) -> Self {
         let text = |key: &str| object.get(key).and_then(Value::as_str).unwrap_or_default();
         let (group, version) = text("apiVersion").split_once('/').unwrap_or(("", text("apiVersion")));
@@ -67,7 +67,7 @@ pub struct Type {
     /// The name messages use, such as `v1.Container`; empty for a type written in place.
     pub name: Box<str>,
     pub shape: Shape,
-    /// What a custom resource's schema demands beyond the shape.
+    /// The value validations of a custom resource's schema.
     pub constraints: Option<Box<Constraints>>,
 }
 
@@ -122,12 +122,12 @@ pub struct List {
     pub kind: ListKind,
 }
 
-/// `x-kubernetes-list-type`: what server-side apply owns one by one.
+/// `x-kubernetes-list-type`: how server-side apply tracks ownership of the elements.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ListKind {
     Atomic,
     Set,
-    /// Elements are told apart by the values of these keys.
+    /// Elements are identified by the values of these keys.
     Map(Vec<Box<str>>),
 }
 

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
     use crate::{FieldValidation, Gvk, PatchKind, Schemas, patch};
 
-    /// As `kubectl apply` does it the second time: what somebody else has set stays.
+    /// As on a second `kubectl apply`: fields set by other clients are kept.
     #[test]
     fn webhooks_are_patched_by_their_names() {
         let kind = "ValidatingWebhookConfiguration";

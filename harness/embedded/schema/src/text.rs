@@ -38,8 +38,10 @@ fn syntax_error(text: &[u8], error: &serde_json::Error) -> String {
         ("control character", "in string literal"),
         ("invalid escape", "in string escape code"),
     ];
-    let place =
-        context.iter().find(|(ours, _)| message.contains(ours)).map_or("looking for beginning of value", |c| c.1);
+    let place = context
+        .iter()
+        .find(|(fragment, _)| message.contains(fragment))
+        .map_or("looking for beginning of value", |c| c.1);
     format!("invalid character {} {place}", quoted(found))
 }
 

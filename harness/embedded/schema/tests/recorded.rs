@@ -1,5 +1,5 @@
-//! Replays what the recordings of a real API server say about schemas alone: which bodies and patches are refused, and
-//! with what words. No server, no controllers: objects live in a map between the steps of a file.
+//! Replays the schema-related steps of recordings of a real API server: which bodies and patches are refused, and with
+//! which messages. No server, no controllers: objects live in a map between the steps of a file.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -100,7 +100,7 @@ impl Replay {
         Ok(())
     }
 
-    /// `None` for what needs an object that was not made in this file.
+    /// `None` if the patch needs an object that was not created in this file.
     fn patch(&mut self, request: &Request<'_>, name: &str) -> Option<Result<(), Status>> {
         let kind = match request.media {
             "application/json-patch+json" => PatchKind::Json,
@@ -164,8 +164,8 @@ impl Replay {
     }
 }
 
-/// What should leave an accepted object as it is, and does not: completing it again, judging it as its own update,
-/// and patching it with itself.
+/// Describes a violation of idempotence: defaulting an accepted object again, validating it as its own update, and
+/// patching it with itself must all leave it unchanged.
 fn unstable(schema: &KindSchema, object: &Value) -> Option<String> {
     let mut again = object.clone();
     schema.canonicalize(&mut again);
@@ -233,7 +233,7 @@ impl Request<'_> {
     }
 }
 
-/// What a server adds before it judges an object.
+/// Adds what a server sets before it validates an object.
 fn complete(schema: &KindSchema, object: &mut Value) {
     schema.default_object(object);
     if schema.gvk.kind == "Job" && object["spec"]["selector"].is_null() {
@@ -252,7 +252,7 @@ fn refuse(schema: &KindSchema, object: &Value, causes: Vec<Value>) -> Result<(),
     }
 }
 
-/// The kind that a path serves and the name in it; `None` for subresources and what has no schema.
+/// The kind that a path serves and the name in it; `None` for subresources and kinds without a schema.
 fn target(path: &str) -> Option<(KindSchema, Option<&str>)> {
     let parts: Vec<&str> = path.trim_start_matches('/').split('/').collect();
     let (group, version, rest) = match parts.as_slice() {

@@ -1,4 +1,4 @@
-//! What makes objects invalid beyond what was recorded: each row changes a good object in one place.
+//! Validation cases beyond the recordings: each row changes a valid object in one place.
 
 use embedded_schema::{Gvk, KindSchema, Schemas};
 use serde_json::{Value, json};
@@ -276,7 +276,7 @@ fn pods_beyond_their_containers() {
 }
 
 #[test]
-fn of_a_running_pod_little_may_change() {
+fn most_fields_of_a_pod_are_immutable() {
     let schema = schema("", "v1", "Pod");
     for (pointer, value, refused_at) in [
         ("/spec/containers/0/image", json!("i:2"), None),
@@ -414,7 +414,7 @@ fn services() {
 }
 
 #[test]
-fn the_class_of_an_ingress_is_said_once() {
+fn ingress_class_annotation_must_match_the_field() {
     let ingress = |annotation: &str| {
         json!({"metadata": {"name": "i", "annotations": {"kubernetes.io/ingress.class": annotation}},
             "spec": {"ingressClassName": "nginx", "defaultBackend": {"service": {"name": "s", "port": {"number": 80}}}}})
@@ -428,7 +428,7 @@ fn the_class_of_an_ingress_is_said_once() {
     );
 }
 
-/// Of a good job, with the selector that the server gives it.
+/// A valid Job, with the selector that the server gives it.
 fn job() -> Value {
     json!({"metadata": {"name": "j"}, "spec": {"selector": {"matchLabels": {"a": "b"}}, "template": {
         "metadata": {"labels": {"a": "b"}},

@@ -1,6 +1,6 @@
-# Where the embedded Kubernetes is known not to match the recordings, and why. `at` are the beginnings of the differences
-# that the replay reports. What matches must leave this list; what is not on it must match. `races` are answers that
-# depend on how far controllers got since the request before: there the recording shows one of several right answers.
+# Known differences between the embedded cluster and the recordings, with reasons. `at` lists prefixes of the differences that
+# the replay reports. Entries that match again must be removed; everything unlisted must match. `races` are responses that
+# depend on controller progress since the previous request: the recording shows one of several valid responses.
 - file: deployment-create
   reason: The recording kept one template hash. Kubernetes computes it from its Go structures, we from JSON.
   at:

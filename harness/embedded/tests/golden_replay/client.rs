@@ -1,4 +1,4 @@
-//! An HTTPS client for one API server, as an administrator or as nobody.
+//! An HTTPS client for one API server, as an administrator or anonymously.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ pub struct Answer {
 
 pub struct Client {
     admin: Http,
-    nobody: Http,
+    anonymous: Http,
     server: String,
     /// For connections that are not HTTP: host and port, and the administrator's credentials.
     pub address: String,
@@ -74,7 +74,7 @@ impl Client {
         let address = server.strip_prefix("https://").ok_or("the server does not speak https")?.to_owned();
         Ok(Self {
             admin: builder()?.identity(identity).build()?,
-            nobody: builder()?.build()?,
+            anonymous: builder()?.build()?,
             tls: Arc::new(tls(&authority, &certificate, &key)?),
             server,
             address,
@@ -101,7 +101,7 @@ impl Client {
     }
 
     async fn send(&self, request: &Request<'_>, timeout: Duration) -> Result<Response, Failed> {
-        let http = if request.auth.is_some() { &self.nobody } else { &self.admin };
+        let http = if request.auth.is_some() { &self.anonymous } else { &self.admin };
         let method = Method::from_bytes(request.method.as_bytes())?;
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));

@@ -17,7 +17,7 @@ use super::rules::shape::shape;
 use super::rules::variables::Variables;
 use super::socket;
 
-/// Between two looks at what a condition waits for; the recordings know no watch for that.
+/// Poll interval of wait conditions; the recordings have no watch for them.
 const POLL: Duration = Duration::from_millis(100);
 const NAMESPACE_READY: Duration = Duration::from_secs(10);
 const KEPT_HEADERS: [&str; 4] = ["Warning", "Retry-After", "Location", "Allow"];
@@ -214,7 +214,7 @@ impl Replay<'_> {
         Ok(Vec::new())
     }
 
-    /// What was so between two looks, of an object that is gone by the second, is known from a watch.
+    /// Polls until the conditions hold. A watch catches states between two polls of an object that is then deleted.
     async fn wait_for(&self, path: &str, until: &[Value], deadline: Instant) -> Result<Value, Failed> {
         let mut changes = match watch_of(path) {
             Some(watch) => {
@@ -234,7 +234,7 @@ impl Replay<'_> {
             while let Some(lines) = &mut changes
                 && let Ok(Ok(Some(line))) = timeout_at(next_look, lines.next()).await
             {
-                // What is refused is told in one line, which is no event.
+                // A refused watch returns one line that is not an event.
                 let Ok(Value::Object(mut event)) = serde_json::from_slice(&line) else { break };
                 let body = event.remove("object").unwrap_or_default();
                 let seen = Answer { status: 200, headers: HeaderMap::new(), body };
@@ -319,7 +319,7 @@ impl Replay<'_> {
     }
 }
 
-/// The watch of one object in a namespace; `None` for what is none.
+/// The watch path of one namespaced object; `None` for other paths.
 fn watch_of(path: &str) -> Option<String> {
     let (group, rest) = path.split_once("/namespaces/")?;
     let [namespace, kind, name] = rest.split('/').collect::<Vec<_>>().try_into().ok()?;

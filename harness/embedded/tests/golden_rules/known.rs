@@ -23,7 +23,7 @@ fn the_list_is_read_strictly() {
 }
 
 #[test]
-fn what_is_listed_must_differ_and_nothing_else_may() {
+fn differences_must_match_the_list_exactly() {
     let known = Differences { reason: "why".into(), at: vec!["step 1: /a".into()], races: vec!["step 3".into()] };
     let (listed, other) = ("step 1: /a: expected 1, got 2".to_owned(), "step 2: /b: missing".to_owned());
     assert_eq!(verdict(&[], None), Ok(()));

@@ -1,4 +1,4 @@
-//! A look at the host before and after a cluster, and what of it a test needs for itself.
+//! Snapshots of the host before and after a cluster, and host resources for tests.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -41,11 +41,11 @@ impl Drop for Disk {
     }
 }
 
-/// What of the host a cluster may touch. Of processes, mounts and files only those that are the sandbox's: others
-/// come and go meanwhile.
+/// The host state that a cluster may change. Only the sandbox's processes, mounts and files are included: others change
+/// meanwhile.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Host {
-    /// Whose mounts or command line name the sandbox, or who run below one of those.
+    /// Processes that have mounts of the sandbox, or share a PID namespace with one that does.
     pub processes: BTreeSet<i32>,
     pub mounts: Vec<String>,
     pub cgroups: Vec<PathBuf>,
@@ -67,10 +67,10 @@ impl Host {
             cgroups: ["a", "b"].iter().flat_map(|id| cgroups(&sandbox.config(id).paths())).collect(),
             files,
             network: [
-                said(&["ip", "-o", "address"]),
-                said(&["ip", "route", "show", "table", "all"]),
+                stdout_of(&["ip", "-o", "address"]),
+                stdout_of(&["ip", "route", "show", "table", "all"]),
                 // Without counters: others may have traffic.
-                said(&["nft", "--stateless", "list", "ruleset"]),
+                stdout_of(&["nft", "--stateless", "list", "ruleset"]),
                 fs::read_to_string("/proc/sys/net/ipv4/ip_forward").unwrap_or_default(),
             ],
         }
@@ -100,11 +100,11 @@ fn processes(directory: &str) -> BTreeSet<i32> {
         .filter(|pid| fs::read_link(format!("/proc/{pid}/exe")).is_ok())
         .collect();
     let own = fs::read_link("/proc/self/ns/mnt").ok();
-    let ours = |pid: &i32| {
+    let has_mount = |pid: &i32| {
         let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();
         mounts.contains(directory) && fs::read_link(format!("/proc/{pid}/ns/mnt")).ok() != own
     };
-    let roots: BTreeSet<i32> = all.iter().copied().filter(ours).collect();
+    let roots: BTreeSet<i32> = all.iter().copied().filter(has_mount).collect();
     let namespaces: BTreeSet<_> =
         roots.iter().filter_map(|pid| fs::read_link(format!("/proc/{pid}/ns/pid")).ok()).collect();
     let within = |pid: &i32| fs::read_link(format!("/proc/{pid}/ns/pid")).is_ok_and(|ns| namespaces.contains(&ns));
@@ -113,7 +113,7 @@ fn processes(directory: &str) -> BTreeSet<i32> {
     found
 }
 
-fn said(command: &[&str]) -> String {
+fn stdout_of(command: &[&str]) -> String {
     let output = Command::new(command[0]).args(&command[1..]).output().expect("the program is there");
     assert!(output.status.success(), "{command:?} failed");
     String::from_utf8_lossy(&output.stdout).into_owned()

@@ -14,7 +14,7 @@ use libtest_mimic::Failed;
 /// How long anything may take on a busy machine.
 pub const DEADLINE: Duration = Duration::from_secs(60);
 
-/// A state directory that nobody else uses.
+/// A private state directory.
 pub struct Sandbox {
     directory: tempfile::TempDir,
 }

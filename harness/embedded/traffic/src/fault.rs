@@ -1,4 +1,4 @@
-//! A fault of the traffic between two groups of parties, as it is asked for.
+//! The specification of a traffic fault between two groups of parties.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -17,7 +17,7 @@ pub struct TrafficFault {
     pub effect: Effect,
 }
 
-/// Who takes part in traffic.
+/// A source or destination of traffic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Party {
@@ -25,14 +25,14 @@ pub enum Party {
     Pod { namespace: String, name: String },
     /// The node's own address and all pods on it; the only party that probes of the kubelet belong to.
     Node(String),
-    /// `10.0.0.1` or `10.0.0.0/24`. On an embedded cluster a block means no nodes, whatever it spans.
+    /// `10.0.0.1` or `10.0.0.0/24`. On an embedded cluster a block never matches nodes, whatever it spans.
     Address(String),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
-    /// Nothing arrives, on connections that stand neither.
+    /// All packets are dropped, also on established connections.
     Cut,
     /// Each packet is lost with this probability, from 1 to 100.
     Loss { percent: u8 },
@@ -44,10 +44,10 @@ pub enum Effect {
     Delay { ms: u32, jitter_ms: u32 },
 }
 
-/// What a fault has done so far, in packets.
+/// Packet counters of a fault.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counters {
-    /// Packets that the fault is about.
+    /// Packets that the fault matched.
     pub seen: u64,
     pub dropped: u64,
     pub delayed: u64,

@@ -1,6 +1,6 @@
 //! Network faults between pods, nodes and addresses, as data and as packet filter rules. Pure: nothing is changed here.
 //!
-//! - [`fault`]: a fault as it is asked for, with the names that the Kubernetes API has
+//! - [`fault`]: the specification of a fault, with Kubernetes names
 //! - [`rules`]: the same fault as the kernel applies it: rules of nftables
 //!
 //! The network of the embedded cluster and the node agents of other clusters share both.

@@ -1,4 +1,4 @@
-//! Label selectors: what they are, and whether labels match.
+//! Label selectors and label matching.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,7 +1,7 @@
 //! The newest writes, for watchers that resume.
 //!
-//! Watchers are almost always at the end. Older writes are kept as JSON text, which takes a tenth of the memory of the
-//! objects, and are read again for the few that ask for them.
+//! Watchers are almost always at the end of the log. Older writes are stored as JSON text, which takes a tenth of the
+//! memory of the objects, and are parsed again on demand.
 
 use std::collections::VecDeque;
 
@@ -30,7 +30,7 @@ enum State {
 /// Consecutive revisions, the newest last.
 pub(super) struct Log {
     entries: VecDeque<Entry>,
-    /// Revisions up to this one are gone.
+    /// Revisions up to and including this one have been dropped.
     pub compacted: u64,
 }
 
@@ -76,7 +76,7 @@ impl Entry {
     }
 
     fn event(&self) -> WatchEvent {
-        // What was written as JSON is JSON.
+        // `pack` serialized the text, so parsing cannot fail.
         let read = |text: &[u8]| Object::new(serde_json::from_slice::<Value>(text).unwrap_or_default());
         let (object, previous) = match &self.state {
             State::Live { object, previous } => (object.clone(), previous.clone()),

@@ -1,7 +1,7 @@
-//! Secrets of type `kubernetes.io/service-account-token`: the cluster puts a token into them that lasts as long as the account
-//! and the Secret.
+//! Populates Secrets of type `kubernetes.io/service-account-token` with a token that is valid while the ServiceAccount
+//! and the Secret exist.
 //!
-//! On a real cluster a controller does so a moment later; whoever waits for the token finds it here at once.
+//! On a real cluster a controller does this asynchronously; here the token is present on creation.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,10 +15,10 @@ const TYPE: &str = "kubernetes.io/service-account-token";
 const NAME: &str = "kubernetes.io/service-account.name";
 const UID: &str = "kubernetes.io/service-account.uid";
 
-/// Every namespace has a copy of it, some a moment later than others.
+/// The ConfigMap with the CA certificate. Every namespace gets a copy, but a new one may not have it yet.
 const CERTIFICATE: (&str, &str) = ("default", "kube-root-ca.crt");
 
-/// Fills in what the Secret does not have. One whose account is not there stays empty.
+/// Fills in the Secret's missing keys. Does nothing if its ServiceAccount does not exist.
 pub fn fill(request: &Request<'_>, secret: &mut Value) {
     if object::str_at(secret, "/type") != TYPE {
         return;

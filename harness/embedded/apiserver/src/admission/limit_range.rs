@@ -16,7 +16,7 @@ fn limits(request: &Request<'_>) -> Vec<Value> {
     ranges.iter().flat_map(|range| object::list_at(range, "/spec/limits").to_vec()).collect()
 }
 
-/// Gives containers the requests and limits they do not state, and says so in an annotation.
+/// Sets default requests and limits on containers that lack them, and records that in an annotation.
 pub fn set_defaults(request: &Request<'_>, pod: &mut Value) {
     let limits = limits(request);
     let mut notes = Vec::new();
@@ -38,7 +38,7 @@ pub fn set_defaults(request: &Request<'_>, pod: &mut Value) {
     }
 }
 
-/// Names of the resources that were set, sorted.
+/// Applies defaults to one container. Returns the sorted names of the resources that were set.
 fn fill(container: &mut Value, field: &str, limits: &[Value], kind: &str) -> Vec<String> {
     let mut set = Vec::new();
     for limit in limits.iter().filter(|l| object::str_at(l, "/type") == "Container") {
@@ -57,7 +57,7 @@ fn fill(container: &mut Value, field: &str, limits: &[Value], kind: &str) -> Vec
     set
 }
 
-/// Refuses what is out of bounds, with every violation.
+/// Rejects pods and claims that are out of bounds, listing every violation.
 pub fn check(request: &Request<'_>, object: &Value) -> Result<()> {
     let id = &request.resource.id;
     if request.operation != Operation::Create || !(*id == PODS || *id == PERSISTENT_VOLUME_CLAIMS) {

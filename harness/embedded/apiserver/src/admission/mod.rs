@@ -1,4 +1,4 @@
-//! What is added to and demanded of objects beyond their schema, depending on other objects.
+//! Admission control: mutation and validation beyond the schema, which may depend on other objects.
 //!
 //! [`mutate`] runs after defaulting, [`validate`] last before the write; both under the write lock. Charges to quotas
 //! are written by [`commit`] once the write is done.
@@ -28,13 +28,13 @@ pub enum Operation<'a> {
     Update { subresource: &'a str },
 }
 
-/// One write on its way to the store.
+/// An admission request for one write.
 pub struct Request<'a> {
     pub server: &'a ApiServer,
     pub resource: &'a Resource,
     pub namespace: &'a str,
     pub operation: Operation<'a>,
-    /// What is there before an update.
+    /// The stored object, for updates.
     pub current: Option<&'a Value>,
     pub warnings: &'a Warnings,
 }
@@ -63,7 +63,7 @@ pub fn mutate(request: &Request<'_>, object: &mut Value) -> Result<()> {
     Ok(())
 }
 
-/// What the write costs, if it is allowed.
+/// Runs validating admission. Returns the write's quota charges if it is allowed.
 pub fn validate(request: &Request<'_>, object: &Value) -> Result<Charges> {
     limit_range::check(request, object)?;
     pod_security::check(request, object)?;

@@ -1,4 +1,4 @@
-//! Nothing is created in a namespace that does not exist or is going away.
+//! NamespaceLifecycle admission: rejects creation in a missing or terminating namespace.
 
 use embedded_apimachinery::resource::NAMESPACES;
 use embedded_apimachinery::{Result, Status, object};

@@ -1,4 +1,4 @@
-//! Tolerations and priority that every pod gets, and the classes that it names.
+//! Pod admission: default tolerations, PriorityClass and RuntimeClass.
 
 use embedded_apimachinery::resource::{PRIORITY_CLASSES, RUNTIME_CLASSES};
 use embedded_apimachinery::{Result, Status, object};
@@ -9,7 +9,7 @@ use super::Request;
 /// How long pods stay on a node that is not ready or unreachable.
 const TOLERATION_SECONDS: i64 = 300;
 
-/// Adds tolerations for failing nodes, unless the pod already says what to do then.
+/// Adds `not-ready` and `unreachable` tolerations, unless the pod already has matching ones.
 pub fn add_default_tolerations(pod: &mut Value) {
     let mut tolerations = object::list_at(pod, "/spec/tolerations").to_vec();
     for key in ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"] {
@@ -52,7 +52,7 @@ pub fn set_priority(request: &Request<'_>, pod: &mut Value) -> Result<()> {
     Ok(())
 }
 
-/// Refuses pods whose `runtimeClassName` names nothing. What a class says of overhead and nodes has no effect here.
+/// Rejects pods whose RuntimeClass does not exist. A class's `overhead` and `scheduling` have no effect here.
 pub fn demand_runtime_class(request: &Request<'_>, pod: &Value) -> Result<()> {
     let name = object::str_at(pod, "/spec/runtimeClassName");
     if name.is_empty() || request.server.find(&RUNTIME_CLASSES, "", name).is_some() {

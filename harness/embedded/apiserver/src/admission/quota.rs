@@ -1,6 +1,6 @@
 //! ResourceQuotas: a write is refused when it would exceed one, and charged when it does not.
 //!
-//! Charging happens with the write, under the same lock; usage that ends is given back by the quota controller. The
+//! Usage is charged with the write, under the same lock, and released by the quota controller. The
 //! rules and texts of k8s.io/apiserver/pkg/admission/plugin/resourcequota.
 
 use embedded_apimachinery::pod_resources::{ResourceList, quantities};
@@ -68,7 +68,7 @@ pub fn check(request: &Request<'_>, object: &Value) -> Result<Charges> {
 /// Writes the new usage into the quotas' status. Called under the write lock.
 pub fn commit(server: &ApiServer, charges: Charges) {
     for (namespace, name, used) in charges.0 {
-        // A quota that vanished meanwhile has nothing to be charged.
+        // A quota that was deleted meanwhile needs no charge.
         let _ = server.store.update(&RESOURCE_QUOTAS, &namespace, &name, |quota| {
             let mut quota = Value::clone(quota);
             let map = object::map_at_mut(&mut quota, &["status", "used"]);
@@ -80,7 +80,7 @@ pub fn commit(server: &ApiServer, charges: Charges) {
     }
 }
 
-/// Usage after the write, or what is exceeded.
+/// The usage after the write, or a message that lists the exceeded limits.
 fn charge(hard: &ResourceList, used: &ResourceList, costs: &ResourceList) -> Result<ResourceList, String> {
     let mut after = ResourceList::new();
     let mut exceeded = Vec::new();
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_is_added() {
+    fn usage_within_the_limit_is_charged() {
         let hard = amounts(json!({"requests.cpu": "500m"}));
         let after = charge(&hard, &amounts(json!({"requests.cpu": "0"})), &amounts(json!({"requests.cpu": "400m"})));
         assert_eq!(after.unwrap()["requests.cpu"].to_string(), "400m");

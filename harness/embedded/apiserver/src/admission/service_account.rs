@@ -10,7 +10,7 @@ use crate::registry::random_suffix;
 const MOUNT_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 const VOLUME_PREFIX: &str = "kube-api-access-";
 const DEFAULT_MODE: i64 = 0o644;
-/// Odd on purpose: one hour and seven seconds tells default tokens from requested ones.
+/// One hour and seven seconds: the odd value distinguishes default tokens from requested ones.
 const EXPIRATION_SECONDS: i64 = 3607;
 
 pub fn admit(request: &Request<'_>, pod: &mut Value) -> Result<()> {
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn the_pod_decides_before_its_account() {
+    fn pod_automount_setting_overrides_the_service_account() {
         let refusing = json!({"automountServiceAccountToken": false});
         assert!(!wants_token(&refusing, &json!({"spec": {}})));
         assert!(wants_token(&refusing, &json!({"spec": {"automountServiceAccountToken": true}})));

@@ -1,4 +1,4 @@
-//! Who makes a request: client certificate, bearer token, or nobody; and whom they speak for.
+//! Authentication (client certificate, bearer token or anonymous) and impersonation.
 
 use chrono::Utc;
 use embedded_apimachinery::{Result, Status};
@@ -18,7 +18,7 @@ pub fn user_of_certificate(der: &[u8]) -> Option<User> {
     Some(User::new(name, groups).authenticated())
 }
 
-/// A certificate counts before a token; a token that does not verify is refused, not ignored.
+/// Authenticates a request. A certificate takes precedence over a token; an invalid token is rejected, not ignored.
 pub fn authenticate(server: &ApiServer, certificate: Option<&User>, headers: &HeaderMap) -> Result<User> {
     let user = match (certificate, bearer(headers)) {
         (Some(user), _) => user.clone(),
@@ -41,7 +41,7 @@ fn bearer(headers: &HeaderMap) -> Option<String> {
     String::from_utf8(base64::Engine::decode(&engine, encoded).ok()?).ok()
 }
 
-/// `Impersonate-User` and `Impersonate-Group`, for those who may.
+/// Applies `Impersonate-User` and `Impersonate-Group`, if the user may impersonate.
 fn impersonated(server: &ApiServer, user: User, headers: &HeaderMap) -> Result<User> {
     let Some(name) = headers.get("impersonate-user").and_then(|v| v.to_str().ok()) else { return Ok(user) };
     let groups: Vec<String> =

@@ -1,4 +1,4 @@
-//! What a cluster starts with: its namespaces, default roles and priority classes.
+//! A cluster's initial objects: namespaces, default roles and priority classes.
 
 use embedded_apimachinery::resource::{
     CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, NAMESPACES, PRIORITY_CLASSES, ROLE_BINDINGS, ROLES,
@@ -13,7 +13,7 @@ const RBAC: &str = "rbac.authorization.k8s.io";
 const READ: [&str; 3] = ["get", "list", "watch"];
 const WRITE: [&str; 5] = ["create", "delete", "deletecollection", "patch", "update"];
 
-/// Creates what is missing.
+/// Creates the initial objects that do not exist yet.
 pub fn run(server: &ApiServer) {
     let actor = Actor::system("apiserver");
     let create = |id: &GroupResource, namespace: &str, object: Value| {
@@ -106,7 +106,7 @@ fn cluster_roles() -> Vec<(&'static str, Vec<Value>)> {
     ]
 }
 
-/// What users of a namespace work with. Viewers do not see Secrets.
+/// Rules for the common namespaced resources. Viewers do not see Secrets.
 fn rules_of_namespace(verbs: &[&str], secrets: bool) -> Vec<Value> {
     let mut core = vec![
         "configmaps",

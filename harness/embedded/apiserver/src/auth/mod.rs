@@ -1,4 +1,4 @@
-//! Who asks, and what they may do.
+//! Authentication and authorization.
 
 pub mod authenticate;
 pub mod bootstrap;
@@ -7,7 +7,7 @@ pub mod rbac;
 pub mod reviews;
 pub mod tokens;
 
-/// Somebody who was authenticated, or the anonymous user.
+/// An authenticated user, or the anonymous user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct User {
     pub name: String,
@@ -26,7 +26,7 @@ impl User {
         Self { name: name.into(), groups, ..Self::default() }
     }
 
-    /// Everybody who is known belongs to this group.
+    /// Adds the `system:authenticated` group.
     pub fn authenticated(mut self) -> Self {
         const GROUP: &str = "system:authenticated";
         if !self.groups.iter().any(|g| g == GROUP) {

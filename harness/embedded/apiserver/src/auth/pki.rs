@@ -1,6 +1,6 @@
 //! The cluster's certificates: its authority, the server's certificate, and clients that it signs.
 //!
-//! Keys live in memory only; what leaves it is what a kubeconfig needs.
+//! Keys are held in memory only, except for the credentials that a kubeconfig needs.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use rustls::server::WebPkiClientVerifier;
 
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
-    #[error("making a certificate for {subject} failed")]
+    #[error("generating a certificate for {subject} failed")]
     Certificate { subject: String, source: rcgen::Error },
     #[error("setting up TLS for the API server failed")]
     Tls(#[from] rustls::Error),
-    #[error("setting up the check of client certificates failed: {0}")]
+    #[error("setting up client certificate verification failed: {0}")]
     Verifier(String),
 }
 
@@ -40,7 +40,7 @@ pub struct Pki {
 }
 
 impl Pki {
-    /// `name` tells clusters apart in certificate viewers; it has no other meaning.
+    /// Generates a CA. `name` only distinguishes clusters in certificate viewers.
     pub fn generate(name: &str) -> Result<Self, PkiError> {
         let subject = format!("{name}-ca");
         let failed = |source| PkiError::Certificate { subject: subject.clone(), source };
@@ -54,7 +54,7 @@ impl Pki {
         Ok(Self { issuer: Issuer::new(params, key), certificate: der, certificate_pem: pem })
     }
 
-    /// What clients trust, and what `kube-root-ca.crt` says.
+    /// The CA certificate that clients trust, as published in `kube-root-ca.crt`.
     pub fn ca_pem(&self) -> &str {
         &self.certificate_pem
     }
@@ -67,8 +67,8 @@ impl Pki {
         Ok(Identity { certificate_pem: certificate.pem(), key_pem: key.serialize_pem() })
     }
 
-    /// TLS for the server, reachable under these names and addresses. Client certificates are asked for but optional:
-    /// tokens and anonymous requests come without.
+    /// The server's TLS configuration for these names and addresses. Client certificates are requested but optional:
+    /// token and anonymous requests have none.
     pub fn server_config(&self, names: &[&str], addresses: &[IpAddr]) -> Result<rustls::ServerConfig, PkiError> {
         let subject = "kube-apiserver";
         let mut params = parameters(subject, &[]);
@@ -98,7 +98,7 @@ impl Pki {
         Ok(config)
     }
 
-    /// A kubeconfig with everything in it. `server` is an URL.
+    /// A kubeconfig with embedded credentials. `server` is a URL.
     pub fn kubeconfig(&self, cluster: &str, server: &str, user: &str, identity: &Identity) -> String {
         let ca = STANDARD.encode(&self.certificate_pem);
         let certificate = STANDARD.encode(&identity.certificate_pem);

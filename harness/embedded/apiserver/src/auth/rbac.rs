@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::User;
 use crate::registry::ApiServer;
 
-/// What somebody wants to do.
+/// The attributes of a request to authorize.
 #[derive(Clone, Debug, Default)]
 pub struct Attributes {
     pub verb: String,
@@ -17,7 +17,7 @@ pub struct Attributes {
     pub namespace: String,
     pub name: String,
     pub is_resource: bool,
-    /// For what is no resource.
+    /// The path of a non-resource request.
     pub path: String,
 }
 
@@ -107,7 +107,7 @@ fn names(binding: &Value, user: &User) -> bool {
     })
 }
 
-/// Whether one rule covers what is wanted.
+/// Whether a rule allows the request.
 pub fn allows(rule: &Value, wanted: &Attributes) -> bool {
     let has =
         |field: &str, value: &str| object::list_at(rule, &format!("/{field}")).iter().any(|v| v == "*" || v == value);
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subject_without_a_namespace_is_of_that_of_its_binding() {
+    fn subject_namespace_defaults_to_that_of_the_binding() {
         let binding = |subject: Value| json!({"metadata": {"namespace": "shop"}, "subjects": [subject]});
         let reader = |namespace: &str| User::new(format!("system:serviceaccount:{namespace}:reader"), vec![]);
         let without = binding(json!({"kind": "ServiceAccount", "name": "reader"}));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_say_who_may_not_do_what_where() {
+    fn refusals_name_user_verb_resource_and_namespace() {
         let attributes = Attributes { namespace: "ns".into(), ..wanted("get", "pods", "log", "x") };
         let refusal = attributes.refusal(&User::new("alice", vec![]));
         assert_eq!(

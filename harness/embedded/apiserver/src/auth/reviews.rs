@@ -1,4 +1,4 @@
-//! Questions about identity and permission: the resources of `authentication.k8s.io` and `authorization.k8s.io`.
+//! Token and access reviews: the resources of `authentication.k8s.io` and `authorization.k8s.io`.
 
 use chrono::Utc;
 use embedded_apimachinery::{Result, Status, object, timestamp};
@@ -28,7 +28,7 @@ impl ApiServer {
                 let subject = User::new(object::str_at(&spec, "/user"), groups.collect());
                 self.access_review(&subject, &spec)
             }
-            _ => return Err(Status::internal(format!("no answer to reviews of kind {kind}"))),
+            _ => return Err(Status::internal(format!("unsupported review kind {kind}"))),
         };
         let mut answer = json!({"kind": kind, "apiVersion": request["apiVersion"], "metadata": {}});
         if kind == "SelfSubjectReview" {

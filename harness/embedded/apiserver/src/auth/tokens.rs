@@ -1,6 +1,6 @@
 //! Tokens of ServiceAccounts: JWTs that this server signs and verifies itself.
 //!
-//! They are bound to the account, and to a pod where one is named: when either is gone, so is the token's worth.
+//! They are bound to the ServiceAccount, and to a pod if one is named: deleting either invalidates the token.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -16,13 +16,13 @@ use super::User;
 use crate::registry::ApiServer;
 
 const AUDIENCE: &str = "https://kubernetes.default.svc.cluster.local";
-/// Who issued tokens that last.
+/// The issuer of long-lived, Secret-based tokens.
 const LASTING: &str = "kubernetes/serviceaccount";
 const MINIMUM_SECONDS: i64 = 600;
 const DEFAULT_SECONDS: i64 = 3600;
 const MAXIMUM_SECONDS: i64 = 1 << 32;
 
-/// The key that signs tokens, made when the server starts.
+/// The token signing key, generated when the server starts.
 pub struct TokenKey([u8; 64]);
 
 impl Default for TokenKey {
@@ -101,7 +101,7 @@ impl ApiServer {
         Ok(json!({"name": name, "uid": object::uid(&pod)}))
     }
 
-    /// The token of a Secret: it is valid as long as the account and the Secret are there.
+    /// A long-lived token for a Secret, valid while the ServiceAccount and the Secret exist.
     pub(crate) fn lasting_token(&self, namespace: &str, account: &Value, secret: &str) -> String {
         let name = object::name(account);
         self.tokens.sign(&json!({"iss": LASTING, "sub": format!("system:serviceaccount:{namespace}:{name}"),
@@ -120,7 +120,7 @@ impl ApiServer {
         Some(account_user(namespace, name, uid, vec![]))
     }
 
-    /// Who a bearer token stands for, if it is valid now.
+    /// The user of a bearer token, if it is valid at `now`.
     pub(crate) fn user_of_token(&self, token: &str, now: DateTime<Utc>) -> Option<User> {
         let claims = self.tokens.verify(token)?;
         if claims["iss"] == LASTING {
@@ -149,7 +149,7 @@ impl ApiServer {
     }
 }
 
-/// A ServiceAccount as the one who asks.
+/// The user that represents a ServiceAccount.
 fn account_user(namespace: &str, name: &str, uid: &str, extra: Vec<(String, Vec<String>)>) -> User {
     let groups = vec!["system:serviceaccounts".into(), format!("system:serviceaccounts:{namespace}")];
     User { name: format!("system:serviceaccount:{namespace}:{name}"), uid: uid.into(), groups, extra }.authenticated()

@@ -166,7 +166,7 @@ fn subresource(plural: &str, kind: &str, name: &'static str) -> Subresource {
 mod tests {
     use super::*;
 
-    /// Otherwise namespaces would end with something left in them, and owners without their dependents.
+    /// Otherwise namespace deletion and garbage collection would leave objects behind.
     #[test]
     fn the_controllers_know_every_kind_that_is_stored() {
         for resource in resources().iter().filter(|r| !r.virtual_only && r.id.resource != "events") {

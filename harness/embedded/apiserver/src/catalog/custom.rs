@@ -1,4 +1,4 @@
-//! Resources made by CustomResourceDefinitions.
+//! Resources defined by CustomResourceDefinitions.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{ALL_VERBS, Resource, Subresource};
 
-/// What is special about one version of a custom resource.
+/// Settings specific to one version of a custom resource.
 #[derive(Clone, Debug)]
 pub struct CustomVersion {
     pub list_kind: String,
@@ -62,7 +62,7 @@ pub fn resources_of(crd: &Value) -> Vec<Resource> {
     resources
 }
 
-/// A schema that does not compile was refused with its definition, so none means that there is none.
+/// A version's compiled schema. Definitions with invalid schemas are rejected, so `None` means that it has no schema.
 fn schema(crd: &Value, version: &Value, kind: &str) -> Option<KindSchema> {
     let gvk = Gvk::new(object::str_at(crd, "/spec/group"), object::str_at(version, "/name"), kind);
     KindSchema::custom(gvk, version.pointer("/schema/openAPIV3Schema")?).ok()

@@ -1,6 +1,6 @@
-//! What resources there are: names, verbs, subresources and how their objects behave.
+//! The resource catalog: names, verbs, subresources and object behaviour.
 //!
-//! Built-in ones come from [`builtin`]; custom ones are added and removed as CustomResourceDefinitions come and go.
+//! Built-in resources are in [`builtin`]; custom ones are added and removed with their CustomResourceDefinitions.
 
 mod builtin;
 pub mod custom;
@@ -23,7 +23,7 @@ fn stored_id(id: &GroupResource) -> &GroupResource {
     if id.group == "events.k8s.io" && id.resource == "events" { &EVENTS } else { id }
 }
 
-/// All that a stored, writable resource offers.
+/// The verbs of a stored, writable resource.
 pub const ALL_VERBS: &[&str] = &["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
 /// Namespaces cannot be deleted in bulk.
 const NAMESPACE_VERBS: &[&str] = &["create", "delete", "get", "list", "patch", "update", "watch"];
@@ -173,7 +173,7 @@ impl Catalog {
         groups
     }
 
-    /// Replaces what is served for all CustomResourceDefinitions.
+    /// Replaces all served custom resources.
     pub fn set_custom(&self, resources: Vec<Resource>) {
         *self.custom.write() = Arc::new(resources.into_iter().map(Arc::new).collect());
     }

@@ -39,7 +39,7 @@ fn one_version(version: &str, resources: &[Arc<Resource>]) -> Value {
 }
 
 fn entry(resource: &Resource) -> Value {
-    // Built-in kinds leave out what the place in the document says already.
+    // Built-in kinds omit the group and version, which their position in the document implies.
     let response = |group: &str, version: &str, kind: &str| match resource.custom {
         Some(_) => json!({"group": resource.id.group, "version": resource.version, "kind": kind}),
         None => json!({"group": group, "version": version, "kind": kind}),

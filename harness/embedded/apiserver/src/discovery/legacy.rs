@@ -1,4 +1,4 @@
-//! Discovery document by document, for clients that do not know the aggregated one.
+//! Unaggregated discovery, for clients that do not support aggregated discovery.
 
 use serde_json::{Value, json};
 

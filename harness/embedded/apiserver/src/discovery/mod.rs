@@ -1,4 +1,4 @@
-//! What the server says about itself: versions, health, resources and schemas.
+//! Discovery, version, health and OpenAPI endpoints.
 
 mod aggregated;
 mod legacy;
@@ -36,7 +36,7 @@ pub async fn answer(server: &Server, call: &Call) -> Result<Answer> {
         (["apis", group, version], _) => resources(server, group, version)?,
         ([check @ ("healthz" | "livez" | "readyz")], _) => health(check, call.query.get("verbose").is_some()),
         (["healthz" | "livez" | "readyz", "ping" | "etcd" | "log"], _) => respond::text(200, "ok"),
-        // Kubernetes says so of its index, too.
+        // Kubernetes also serves this index as text/plain.
         (["openapi", "v3"], _) => respond::json_as(200, &openapi::index(catalog), "text/plain; charset=utf-8"),
         (["openapi", "v3", document @ ..], _) => match openapi::document(catalog, document) {
             Some(document) => respond::json(200, &document),
@@ -69,7 +69,7 @@ fn version() -> serde_json::Value {
         "platform": format!("{}/{}", std::env::consts::OS, std::env::consts::ARCH)})
 }
 
-/// A server that answers is healthy: it has no part that can fail by itself.
+/// Always reports healthy: no part of the server can fail independently.
 fn health(check: &str, verbose: bool) -> Answer {
     let text = match verbose {
         true => format!("[+]ping ok\n[+]log ok\n[+]etcd ok\n{check} check passed\n"),

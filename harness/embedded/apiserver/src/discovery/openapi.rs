@@ -1,4 +1,4 @@
-//! OpenAPI documents, as far as `kubectl apply`, `create` and `explain` look at them: schemas, and for every resource
+//! OpenAPI documents, as far as `kubectl apply`, `create` and `explain` use them: schemas, and for every resource
 //! the paths with their kinds and the parameters of `patch`.
 
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ const REFERENCE: &str = "#/components/schemas/";
 const META: &str = "#/components/schemas/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 const GVK: &str = "x-kubernetes-group-version-kind";
 
-/// Where the document of each group and version is.
+/// The index of document URLs by group and version.
 pub fn index(catalog: &Catalog) -> Value {
     let mut paths = Map::new();
     let mut add = |path: String, hash: String| {
@@ -39,7 +39,7 @@ fn document_path(group: &str, version: &str) -> String {
     if group.is_empty() { format!("api/{version}") } else { format!("apis/{group}/{version}") }
 }
 
-/// Changes when the document does; clients keep documents by it.
+/// A hash that changes with the document; clients use it as a cache key.
 fn hash(resources: &[std::sync::Arc<Resource>]) -> String {
     let mut digest = Sha256::new();
     digest.update(GIT_VERSION);
@@ -162,18 +162,18 @@ fn custom_schema(resource: &Resource) -> Value {
 
 pub const PROTOBUF: &str = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
-/// A document of version 2 that defines nothing: field 1, `swagger`, is "2.0".
+/// An OpenAPI v2 document without definitions: field 1, `swagger`, is "2.0".
 ///
-/// Only kubectl asks for protobuf, to check the objects of a `List` before it sends them. What is not defined it leaves
-/// to the server, which checks every object anyway.
+/// Only kubectl requests protobuf, to validate the objects of a `List` before it sends them. It leaves undefined kinds
+/// to the server, which validates every object anyway.
 pub const PROTOBUF_DOCUMENT: &[u8] = b"\x0a\x032.0";
 
-/// Whether a client takes version 2 in protobuf only.
+/// Whether a client accepts OpenAPI v2 in protobuf only.
 pub fn wants_protobuf(accept: &str) -> bool {
     accept.contains("com.github.proto-openapi.spec.v2") && !accept.contains("json")
 }
 
-/// The one document of version 2.
+/// The OpenAPI v2 document.
 pub fn swagger(catalog: &Catalog) -> Value {
     let mut definitions = Schemas::definitions();
     let mut paths = Map::new();
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn protobuf_is_for_those_who_take_nothing_else() {
+    fn protobuf_is_served_only_if_json_is_not_accepted() {
         for (accept, expected) in [
             ("application/com.github.proto-openapi.spec.v2@v1.0+protobuf", true),
             ("application/com.github.proto-openapi.spec.v2.v1.0+protobuf,application/json", false),

@@ -40,7 +40,7 @@ pub struct Field {
 }
 
 impl Field {
-    /// Whether the fields of this message stand in its parent.
+    /// Whether this message's fields are inlined into its parent.
     pub fn inline(&self) -> bool {
         self.name == "~"
     }

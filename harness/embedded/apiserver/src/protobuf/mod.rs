@@ -1,5 +1,5 @@
-//! Protobuf request bodies, which Go clients send unless told otherwise. Answers are JSON always: those clients accept
-//! it.
+//! Decodes protobuf request bodies, which Go clients send by default. Responses are always JSON, which those clients
+//! accept.
 //!
 //! - [`messages`]: which field has which number
 //! - [`wire`]: the encoding
@@ -21,7 +21,7 @@ use wire::{Reader, Wire};
 
 pub const MEDIA_TYPE: &str = "application/vnd.kubernetes.protobuf";
 const MAGIC: &[u8] = b"k8s\0";
-/// Deeper nesting is no object of ours.
+/// The nesting limit; no supported object is deeper.
 const MAX_DEPTH: usize = 64;
 
 pub fn is(body: &[u8]) -> bool {
@@ -31,9 +31,9 @@ pub fn is(body: &[u8]) -> bool {
 /// The object of a body, as JSON with its `kind` and `apiVersion`.
 ///
 /// # Errors
-/// 400 for what is no such body, or an object of a kind that is not served.
+/// 400 for a malformed body, or an object of a kind that is not served.
 pub fn decode(body: &[u8]) -> Result<Value, Status> {
-    let refused = |why: &str| Status::bad_request(format!("the body of the request is no valid protobuf: {why}"));
+    let refused = |why: &str| Status::bad_request(format!("the request body is not valid protobuf: {why}"));
     let body = body.strip_prefix(MAGIC).ok_or_else(|| refused("it does not begin with \"k8s\\0\""))?;
     let messages = Messages::get();
     let unknown = messages.find("runtime.Unknown").ok_or_else(|| refused("its envelope is not known"))?;
@@ -151,7 +151,7 @@ fn int_or_string(wire: &Wire<'_>) -> Result<Value, &'static str> {
     Ok(first(wire, 2)?.map_or(Ok(0), |w| w.number())?.cast_signed().into())
 }
 
-/// An empty message is no time at all.
+/// Decodes a timestamp. An empty message is `null`.
 fn time(wire: &Wire<'_>, precision: SecondsFormat) -> Result<Value, &'static str> {
     let Some(seconds) = first(wire, 1)? else { return Ok(Value::Null) };
     let nanos = first(wire, 2)?.map_or(Ok(0), |w| w.number())?;
@@ -196,7 +196,7 @@ mod tests {
         let data = [field(1, b"k"), field(2, b"v")].concat();
         let map = decode(&body("v1", "ConfigMap", &field(2, &data))).unwrap();
         assert_eq!(map["data"], json!({"k": "v"}));
-        // Pod.spec.volumes[0]: its source stands in the volume itself.
+        // Pod.spec.volumes[0]: the source is inlined into the volume.
         let empty_dir = field(2, &field(2, b""));
         let volume = [field(1, b"vol"), empty_dir].concat();
         let pod = decode(&body("v1", "Pod", &field(2, &field(1, &volume)))).unwrap();
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_protobuf_is_refused() {
+    fn invalid_protobuf_is_rejected() {
         for bad in [b"{}".to_vec(), b"k8s\0\xff".to_vec(), body("v1", "Nothing", b"")] {
             assert_eq!(decode(&bad).unwrap_err().code, 400);
         }

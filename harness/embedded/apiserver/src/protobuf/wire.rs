@@ -11,19 +11,19 @@ impl<'a> Wire<'a> {
     pub fn number(&self) -> Result<u64, &'static str> {
         match self {
             Self::Number(number) => Ok(*number),
-            Self::Bytes(_) => Err("bytes stand where a number belongs"),
+            Self::Bytes(_) => Err("expected a number, found bytes"),
         }
     }
 
     pub fn bytes(&self) -> Result<&'a [u8], &'static str> {
         match self {
             Self::Bytes(bytes) => Ok(bytes),
-            Self::Number(_) => Err("a number stands where bytes belong"),
+            Self::Number(_) => Err("expected bytes, found a number"),
         }
     }
 
     pub fn text(&self) -> Result<&'a str, &'static str> {
-        std::str::from_utf8(self.bytes()?).map_err(|_| "a text is not UTF-8")
+        std::str::from_utf8(self.bytes()?).map_err(|_| "a string is not valid UTF-8")
     }
 }
 

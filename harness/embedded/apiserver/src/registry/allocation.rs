@@ -1,6 +1,7 @@
-//! Addresses and ports of Services.
+//! Allocates ClusterIPs and node ports for Services.
 //!
-//! What is taken is read from the stored Services, under the write lock: there is no second book-keeping to go wrong.
+//! Allocated values are read from the stored Services under the write lock, so there is no separate state to keep in
+//! sync.
 
 use std::collections::HashSet;
 use std::net::Ipv4Addr;
@@ -18,7 +19,7 @@ const NODE_PORTS: std::ops::RangeInclusive<i64> = 30000..=32767;
 const FIRST_DYNAMIC: u16 = 256;
 
 impl ApiServer {
-    /// Gives a Service what its type needs and it does not have.
+    /// Allocates the ClusterIP and node ports that a Service's type needs and that it lacks.
     pub(super) fn allocate(&self, resource: &Resource, old: Option<&Value>, object: &mut Value) -> Result<()> {
         if resource.id != SERVICES {
             return Ok(());
@@ -145,7 +146,8 @@ fn port_refused(name: &str, index: usize, port: i64, why: &str) -> Status {
     )
 }
 
-/// Before an update is judged: keeps what it does not mention, and takes away what a new type cannot have.
+/// Runs before an update is validated: keeps the addresses that it omits, and clears fields that a new type cannot
+/// have.
 pub(super) fn settle(resource: &Resource, old: &Value, object: &mut Value) {
     if resource.id != SERVICES {
         return;

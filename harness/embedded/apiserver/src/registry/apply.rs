@@ -1,4 +1,4 @@
-//! Server-side apply: creates or changes, whichever it takes.
+//! Server-side apply: creates or updates an object.
 
 use embedded_apimachinery::{Object, Result, Status};
 use serde_json::Value;
@@ -7,7 +7,7 @@ use super::{ApiServer, WriteOptions};
 use crate::catalog::Resource;
 
 impl ApiServer {
-    /// Stores what `merge` makes of the live object, or of none. Says whether the object is new.
+    /// Stores the result of `merge` on the live object, if any. Also returns whether the object was created.
     #[allow(clippy::too_many_arguments)]
     pub(crate) fn apply_object(
         &self,

@@ -9,7 +9,7 @@ use crate::catalog::Resource;
 use crate::schema;
 
 impl ApiServer {
-    /// The object as it was stored; with `dry_run` as it would have been.
+    /// Creates an object and returns it as stored; with `dry_run`, as it would have been.
     pub(crate) fn create_object(
         &self,
         resource: &Resource,

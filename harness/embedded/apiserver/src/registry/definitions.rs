@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::ApiServer;
 use crate::catalog::Resource;
 
-/// Fills in names that follow from others, and the status that says that the definition is in force.
+/// Fills in derived names, and the status that marks the definition as established.
 pub fn complete(resource: &Resource, object: &mut Value) {
     if resource.id != CUSTOM_RESOURCE_DEFINITIONS {
         return;
@@ -82,7 +82,7 @@ pub fn check(resource: &Resource, object: &Value) -> Result<()> {
 }
 
 impl ApiServer {
-    /// The objects of a definition go with it. Called under the write lock, before the definition is gone.
+    /// Deletes a definition's custom resources. Called under the write lock, before the definition is removed.
     pub(super) fn remove_instances(&self, resource: &Resource, definition: &Value) {
         if resource.id != CUSTOM_RESOURCE_DEFINITIONS {
             return;
@@ -90,7 +90,7 @@ impl ApiServer {
         let plural = object::str_at(definition, "/spec/names/plural");
         let id = GroupResource::new(object::str_at(definition, "/spec/group"), plural);
         for instance in self.store.list(&id, None).0 {
-            // It is listed and nobody else writes, so it is there.
+            // Cannot fail: the object was just listed and the write lock is held.
             let _ = self.store.delete(&id, object::namespace(&instance), object::name(&instance), |_| Ok(()));
         }
     }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{ApiServer, metadata};
 use crate::catalog::Resource;
 
-/// What a deletion led to.
+/// The result of a delete request.
 pub struct Deleted {
     /// The object as it is afterwards, or its last state.
     pub object: Object,
@@ -91,7 +91,7 @@ pub(super) fn check_preconditions(resource: &Resource, current: &Value, options:
     Ok(())
 }
 
-/// What to write before, and whether to remove.
+/// The update to write first, if any, and whether to remove the object.
 #[derive(Debug, Default, PartialEq)]
 struct Plan {
     mark: Option<Value>,
@@ -127,7 +127,7 @@ fn plan(id: &GroupResource, current: &Value, options: &DeleteOptions, now: chron
     Plan { mark: None, remove: true }
 }
 
-/// A pod's own grace period applies unless the request says otherwise; one that runs nowhere needs none.
+/// The grace period: the pod's own unless the request overrides it, and 0 for unscheduled or terminal pods.
 fn grace_period(pod: &Value, options: &DeleteOptions) -> i64 {
     let unscheduled = object::str_at(pod, "/spec/nodeName").is_empty();
     if unscheduled || object::pod_is_terminal(pod) {
@@ -217,13 +217,13 @@ mod tests {
     }
 
     #[test]
-    fn unscheduled_pods_and_forced_deletions_go_at_once() {
+    fn unscheduled_pods_and_forced_deletions_are_removed_immediately() {
         assert!(planned(&PODS, &pod("", &[]), None, None).remove);
         assert!(planned(&PODS, &pod("node1", &[]), Some(0), None).remove);
     }
 
     #[test]
-    fn finalizers_hold_what_is_deleted() {
+    fn finalizers_block_removal() {
         let plan = planned(&PODS, &pod("", &["x/y"]), None, None);
         assert!(!plan.remove && object::is_deleting(&plan.mark.unwrap()));
         let map = json!({"metadata": {"name": "a", "finalizers": ["x/y"]}});

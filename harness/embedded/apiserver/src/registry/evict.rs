@@ -10,15 +10,15 @@ use serde_json::{Value, json};
 
 use super::ApiServer;
 
-/// More unconfirmed evictions than this mean that nobody keeps the budget up to date.
+/// More unconfirmed evictions than this mean that no controller is updating the budget.
 const MAX_DISRUPTED: usize = 2000;
-/// Seconds after which a client may try again when a budget was not looked at yet.
+/// Seconds after which a client may retry when the controller has not observed the budget yet.
 const RETRY_AFTER: i64 = 10;
 
-/// What the budgets of a pod say.
+/// The result of checking an eviction against the pod's disruption budgets.
 #[derive(Debug, PartialEq)]
 pub enum Decision {
-    /// Nothing stands in the way.
+    /// Allowed without charging a budget.
     Evict,
     /// One of the allowed disruptions is spent: the budget's new status.
     Spend(Value),
@@ -41,7 +41,7 @@ impl ApiServer {
         let mut options = options.clone();
         options.preconditions.resource_version = None;
         if !options.dry_run {
-            // The mark comes first: the controller knows by it which pod the allowance was spent on.
+            // Mark the pod first: the controller uses the mark to identify the pod that the disruption was charged for.
             self.store.update(&PODS, namespace, name, |pod| Ok(marked(pod)))?;
             if let Decision::Spend(status) = decision {
                 self.store.update(&POD_DISRUPTION_BUDGETS, namespace, object::name(&matching[0]), |budget| {
@@ -59,7 +59,7 @@ fn selects(budget: &Value, pod: &Value) -> bool {
     LabelSelector::from_object(budget.pointer("/spec/selector")).is_some_and(|s| s.matches_object(pod))
 }
 
-/// The pod with the condition that says why it goes.
+/// The pod with the `DisruptionTarget` condition added.
 fn marked(pod: &Value) -> Value {
     let mut marked = pod.clone();
     let mut conditions = object::list_at(pod, "/status/conditions").to_vec();
@@ -89,14 +89,14 @@ pub fn decide(pod: &Value, budgets: &[Object], now: &str) -> Decision {
             return Decision::Refuse(Status::new(500, "", message));
         }
     };
-    if !object::pod_is_ready(pod) && unhealthy_may_go(budget) {
+    if !object::pod_is_ready(pod) && unhealthy_may_be_evicted(budget) {
         return Decision::Evict;
     }
     spend(budget, object::name(pod), now).map_or_else(Decision::Refuse, Decision::Spend)
 }
 
 /// A pod that is not ready does not count as available, so its eviction need not cost anything.
-fn unhealthy_may_go(budget: &Value) -> bool {
+fn unhealthy_may_be_evicted(budget: &Value) -> bool {
     if object::str_at(budget, "/spec/unhealthyPodEvictionPolicy") == "AlwaysAllow" {
         return true;
     }
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_budget_not_observed_yet_asks_to_come_back() {
+    fn an_unobserved_budget_sets_retry_after() {
         let mut fresh = Value::clone(&budget(1, 1, 0));
         fresh["metadata"]["generation"] = 2.into();
         let Decision::Refuse(status) = decide(&pod("Running", "True"), &[Object::new(fresh)], NOW) else {
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn unready_pods_go_when_the_budget_is_met_without_them() {
+    fn unready_pods_are_evicted_when_the_budget_is_met_without_them() {
         for (budget, expected) in [(budget(0, 2, 2), true), (budget(0, 1, 2), false), (budget(0, 0, 0), false)] {
             let decision = decide(&pod("Running", "False"), &[budget], NOW);
             assert_eq!(decision == Decision::Evict, expected, "{decision:?}");

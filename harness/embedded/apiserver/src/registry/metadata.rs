@@ -1,4 +1,4 @@
-//! `metadata`: what the server sets, what writers may set, and in which order it is shown.
+//! `metadata` handling: server-set fields, client-set fields and field order.
 
 use embedded_apimachinery::{Result, Status, object, timestamp};
 use rand::Rng;
@@ -41,7 +41,7 @@ pub fn random_suffix() -> String {
     (0..SUFFIX_LENGTH).map(|_| char::from(ALPHABET[rng.random_range(0..ALPHABET.len())])).collect()
 }
 
-/// Fills in what every new object gets.
+/// Fills in a new object's metadata.
 pub fn for_create(resource: &Resource, namespace: &str, object: &mut Value) -> Result<()> {
     let meta = object::metadata_mut(object);
     if meta.get("resourceVersion").and_then(Value::as_str).is_some_and(|v| !v.is_empty()) {
@@ -68,7 +68,7 @@ pub fn for_create(resource: &Resource, namespace: &str, object: &mut Value) -> R
     Ok(())
 }
 
-/// The namespace of the object is that of the request.
+/// Sets the object's namespace to the request's, and rejects a mismatch.
 pub fn set_namespace(resource: &Resource, namespace: &str, meta: &mut Map<String, Value>) -> Result<()> {
     if !resource.namespaced {
         meta.shift_remove("namespace");
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn writers_cannot_change_what_the_server_set() {
+    fn clients_cannot_change_server_set_fields() {
         let maps = Catalog::default().stored(&CONFIG_MAPS).unwrap();
         let current = json!({"metadata": {"name": "a", "namespace": "ns", "uid": "u", "resourceVersion": "7",
             "creationTimestamp": "t"}});

@@ -1,4 +1,4 @@
-//! The write pipeline: what happens between a request, from the network or from inside, and the store.
+//! The write pipeline between a network or in-process request and the store.
 //!
 //! One lock serializes writes, so that admission may read other objects (quotas, namespaces, budgets) and decide
 //! atomically with the write. Reads go to the store and never wait for it.
@@ -45,17 +45,17 @@ impl Default for Options {
     }
 }
 
-/// How a write is done.
+/// Options of a write request.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOptions {
-    /// Everything but the write.
+    /// Runs every step except the write itself.
     pub dry_run: bool,
-    /// How field ownership is recorded; `None` records nothing.
+    /// The field manager; `None` records no field ownership.
     pub manager: Option<String>,
     pub warnings: Warnings,
 }
 
-/// What a writer is warned of, though the write is allowed.
+/// Warnings returned to the client for an allowed write.
 #[derive(Clone, Debug, Default)]
 pub struct Warnings(Arc<Mutex<Vec<String>>>);
 
@@ -79,7 +79,7 @@ pub struct ApiServer {
 }
 
 impl ApiServer {
-    /// Creates what every cluster starts with: its namespaces, default roles and priority classes.
+    /// Creates the server and the cluster's initial objects: namespaces, default roles and priority classes.
     pub fn new(store: Arc<Store>, options: Options) -> Arc<Self> {
         let (catalog, tokens) = (Catalog::default(), TokenKey::default());
         let server = Self { store, catalog, options, tokens, writes: Mutex::new(()) };
@@ -92,7 +92,7 @@ impl ApiServer {
         &self.store
     }
 
-    /// The version in which a resource is stored; 404 for a resource that nobody defined.
+    /// The version in which a resource is stored; 404 for an unknown resource.
     pub(crate) fn stored(&self, id: &GroupResource) -> Result<Arc<Resource>> {
         self.catalog.stored(id).ok_or_else(|| {
             Status::new(404, "NotFound", "the server could not find the requested resource")
@@ -104,7 +104,8 @@ impl ApiServer {
         Store::get(&self.store, id, namespace, name)
     }
 
-    /// Serves what the stored CustomResourceDefinitions say. Called with the write lock held.
+    /// Rebuilds the catalog's custom resources from the stored CustomResourceDefinitions. Called with the write lock
+    /// held.
     fn refresh_custom_resources(&self) {
         let (definitions, _) = Store::list(&self.store, &CUSTOM_RESOURCE_DEFINITIONS, None);
         self.catalog.set_custom(definitions.iter().flat_map(|crd| custom::resources_of(crd)).collect());

@@ -1,4 +1,4 @@
-//! What pods, nodes and volumes are given on their way in.
+//! Fields set on pods, nodes and volumes at creation.
 
 use embedded_apimachinery::object::{self, list_at, str_at};
 use embedded_apimachinery::resource::{NODES, PERSISTENT_VOLUMES, PODS};
@@ -13,7 +13,7 @@ pub fn complete_create(resource: &Resource, object: &mut Value) {
     if resource.id == PODS && !list_at(object, "/spec/schedulingGates").is_empty() {
         object::map_at_mut(object, &["status"]).insert("conditions".into(), json!([gated()]));
     } else if resource.id == NODES {
-        keep_pods_away(object);
+        add_not_ready_taint(object);
     } else if resource.id == PERSISTENT_VOLUMES {
         let status = object::map_at_mut(object, &["status"]);
         status.insert("lastPhaseTransitionTime".into(), timestamp::now().into());
@@ -25,8 +25,8 @@ fn gated() -> Value {
         "reason": "SchedulingGated", "message": "Scheduling is blocked due to non-empty scheduling gates"})
 }
 
-/// A new node takes pods once the node controller has seen how it is.
-fn keep_pods_away(node: &mut Value) {
+/// Taints a new node, so that it takes no pods until the node controller has checked its status.
+fn add_not_ready_taint(node: &mut Value) {
     let mut taints = list_at(node, "/spec/taints").to_vec();
     if !taints.iter().any(|taint| str_at(taint, "/key") == NOT_READY && str_at(taint, "/effect") == "NoSchedule") {
         taints.push(json!({"key": NOT_READY, "effect": "NoSchedule"}));

@@ -48,7 +48,7 @@ pub fn scale_of(resource: &Resource, parent: &Value) -> Result<Value> {
     Ok(scale)
 }
 
-/// The object with the count that a `Scale` asks for.
+/// The object with the replica count of a `Scale`.
 pub fn write_scale(resource: &Resource, parent: &Value, scale: &Value) -> Result<Value> {
     let replicas = object::int_at(scale, "/spec/replicas").unwrap_or(0);
     if replicas < 0 {

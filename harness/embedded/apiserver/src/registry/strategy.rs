@@ -1,4 +1,4 @@
-//! What each kind does on a write beyond its schema: status, generation, and what subresources may touch.
+//! Per-kind write strategies: status, generation, and the fields that subresources may change.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{platform, workloads};
 use crate::catalog::Resource;
 
-/// What whoever creates an object is warned of, though it is allowed.
+/// Warnings for the client that creates an object.
 pub fn warnings(resource: &Resource, object: &Value) -> Vec<String> {
     if [MUTATING_WEBHOOK_CONFIGURATIONS, VALIDATING_WEBHOOK_CONFIGURATIONS].contains(&resource.id) {
         return vec!["this cluster calls no webhooks".to_owned()];
@@ -43,7 +43,7 @@ pub fn prepare_create(resource: &Resource, object: &mut Value) {
     }
 }
 
-/// After defaulting and admission: what follows from other fields.
+/// After defaulting and admission: sets derived fields.
 pub fn complete_create(resource: &Resource, object: &mut Value) {
     if resource.id == PODS {
         let class = qos_class(object);
@@ -84,7 +84,7 @@ fn initial_status(resource: &Resource) -> Option<Value> {
     })
 }
 
-/// Of what a writer sends, keeps what the (sub)resource lets it change.
+/// Keeps only the changes that the (sub)resource allows.
 pub fn prepare_update(resource: &Resource, subresource: &str, current: &Value, mut changed: Value) -> Result<Value> {
     if resource.id == NAMESPACES && subresource != "finalize" {
         changed["spec"] = current["spec"].clone();
@@ -96,7 +96,8 @@ pub fn prepare_update(resource: &Resource, subresource: &str, current: &Value, m
         "status" => {
             changed = with_metadata(current, &changed, |kept, changed| {
                 set_or_remove(kept, "status", changed.get("status"));
-                // The controller of Deployments notes the revision along with the status, which counts as no change of wishes.
+                // The Deployment controller writes the revision annotation with the status, which does not increment
+                // the generation.
                 if resource.id == DEPLOYMENTS || resource.id == PODS {
                     set_or_remove(&mut kept["metadata"], "annotations", changed["metadata"].get("annotations"));
                 }
@@ -143,7 +144,7 @@ fn copy_resources(kept: &mut Value, changed: &Value) {
     }
 }
 
-/// As errors name it.
+/// The resource name used in binding errors.
 const BINDINGS: GroupResource = GroupResource::builtin("", "pods/binding");
 
 /// A pod is assigned to a node once, which is also when it counts as scheduled.
@@ -180,19 +181,19 @@ fn set_or_remove(object: &mut Value, field: &str, value: Option<&Value>) {
     }
 }
 
-/// After defaulting: counts changes of what is desired.
+/// After defaulting: increments the generation if the desired state changed.
 pub fn complete_update(resource: &Resource, subresource: &str, current: &Value, changed: &mut Value) {
     let counts = !matches!(subresource, "status" | "binding");
     if counts {
         workloads::complete_update(resource, current, changed);
     }
-    if resource.has_generation && counts && desires_differ(resource, current, changed) {
+    if resource.has_generation && counts && desired_state_differs(resource, current, changed) {
         let generation = object::generation(current) + 1;
         object::metadata_mut(changed).insert("generation".into(), generation.into());
     }
 }
 
-fn desires_differ(resource: &Resource, current: &Value, changed: &Value) -> bool {
+fn desired_state_differs(resource: &Resource, current: &Value, changed: &Value) -> bool {
     let annotations = |o: &Value| object::string_map(o.pointer("/metadata/annotations"));
     if resource.id == DEPLOYMENTS && annotations(current) != annotations(changed) {
         return true;
@@ -203,7 +204,7 @@ fn desires_differ(resource: &Resource, current: &Value, changed: &Value) -> bool
     all[0] != all[1] || !current.as_object().into_iter().flatten().filter(|(k, _)| desired(k)).all(same)
 }
 
-/// Which pods go first when memory is short (k8s.io/kubernetes/pkg/apis/core/helper/qos).
+/// A pod's QoS class (k8s.io/kubernetes/pkg/apis/core/helper/qos).
 fn qos_class(pod: &Value) -> &'static str {
     let containers = ["/spec/initContainers", "/spec/containers"].map(|p| object::list_at(pod, p));
     let containers: Vec<&Value> = containers.into_iter().flatten().collect();

@@ -1,4 +1,4 @@
-//! Whether objects would be accepted, asked without a network: for checks of manifests before there is a cluster.
+//! In-process validation of objects, for checking manifests without a cluster.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,19 +11,19 @@ use serde_json::{Value, json};
 use super::{ApiServer, Options, WriteOptions};
 use crate::versions;
 
-/// Kinds that others need to be there before them.
+/// Kinds that are created first, because other objects depend on them.
 const FIRST: [&str; 6] =
     ["Namespace", "CustomResourceDefinition", "PriorityClass", "RuntimeClass", "StorageClass", "ServiceAccount"];
 
-/// What an API server says to those objects that it would refuse, by their place. Namespaces that are only named are there;
-/// objects of kinds that nobody defines are left out, and so are those that are there twice, of which the last one counts.
+/// The index and error message of each object that an API server would reject. Referenced namespaces are assumed to
+/// exist. Objects of undefined custom kinds are skipped, and duplicates are not reported.
 pub fn refusals(objects: &[Value]) -> Vec<(usize, String)> {
     let server = ApiServer::new(Arc::new(Store::default()), Options::default());
     prepare(&server, objects);
     let mut places: Vec<usize> = (0..objects.len()).collect();
     let rank = |kind: &Value| match FIRST.iter().position(|first| *kind == **first) {
         Some(place) => place,
-        // Nobody counts what they limit, and until somebody has, they refuse everything.
+        // No controller computes quota usage here, and a quota without a status rejects everything that it limits.
         None if *kind == "ResourceQuota" => usize::MAX,
         None => FIRST.len(),
     };
@@ -37,14 +37,14 @@ pub fn refusals(objects: &[Value]) -> Vec<(usize, String)> {
     refused
 }
 
-/// Makes the namespaces of the objects, and in each the account that its controller would make. Where the objects bring no classes
-/// of runtimes, the cluster is taken to have those that pods name.
+/// Creates the objects' namespaces, each with its default ServiceAccount. If the objects include no RuntimeClass, the
+/// classes that pods name are assumed to exist.
 fn prepare(server: &ApiServer, objects: &[Value]) {
     let actor = Actor::system("gauntlet");
     let named = objects.iter().filter_map(|object| object["metadata"]["namespace"].as_str());
     let declared = objects.iter().filter(|object| object["kind"] == "Namespace").map(object::name);
     for namespace in named.chain(declared).chain(["default"]).collect::<BTreeSet<&str>>() {
-        // What is there already, or has a name that no namespace can have, shows when its objects are submitted.
+        // Duplicates and invalid namespace names surface when the objects are submitted.
         let _ = server.create(&actor, &NAMESPACES, "", json!({"metadata": {"name": namespace}}));
         let _ = server.create(&actor, &SERVICE_ACCOUNTS, namespace, json!({"metadata": {"name": "default"}}));
     }
@@ -64,7 +64,7 @@ impl ApiServer {
         let text = |key: &str| object[key].as_str().unwrap_or_default();
         let (api_version, kind) = (text("apiVersion"), text("kind"));
         let Some(resource) = self.catalog.by_kind(api_version, kind) else {
-            // Groups that Kubernetes once had are without a dot.
+            // Removed built-in groups have no dot in their name.
             let group = api_version.split_once('/').map_or("", |(group, _)| group);
             let is_custom = group.contains('.') && !self.catalog.groups().iter().any(|served| served == group);
             let message = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_object_is_refused_in_the_words_of_the_api() {
+    fn refusals_carry_the_api_error_message() {
         let pod = |fields: Value| {
             let mut container = json!({"name": "web", "image": "web:1"});
             container.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
@@ -105,14 +105,14 @@ mod tests {
             (json!({"apiVersion": "example.com/v1", "kind": "Shop", "metadata": {"name": "a"}}), None),
         ] {
             let refused = refusals(std::slice::from_ref(&object));
-            let said = refused.first().map(|(_, message)| message.as_str());
-            assert_eq!(said.is_some(), expected.is_some(), "{said:?} {object}");
-            assert!(expected.is_none_or(|expected| said.unwrap().contains(expected)), "{said:?}");
+            let rejection = refused.first().map(|(_, message)| message.as_str());
+            assert_eq!(rejection.is_some(), expected.is_some(), "{rejection:?} {object}");
+            assert!(expected.is_none_or(|expected| rejection.unwrap().contains(expected)), "{rejection:?}");
         }
     }
 
     #[test]
-    fn ports_of_nodes_are_in_their_range() {
+    fn node_ports_must_be_in_range() {
         let service = |node_port: u16| {
             json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "dns"}, "spec": {"type": "NodePort", "ports": [
                 {"name": "tcp", "port": 53, "nodePort": node_port},
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_others_need_may_stand_behind_them() {
+    fn dependencies_may_be_listed_after_their_dependents() {
         let definition = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
             "metadata": {"name": "shops.example.com"}, "spec": {"group": "example.com", "scope": "Namespaced",
                 "names": {"plural": "shops", "singular": "shop", "kind": "Shop", "listKind": "ShopList"},

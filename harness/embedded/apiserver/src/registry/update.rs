@@ -11,7 +11,7 @@ use crate::catalog::Resource;
 use crate::schema;
 
 impl ApiServer {
-    /// Stores what `change` makes of the current object, after admission, as far as the subresource may write it.
+    /// Stores the result of `change` on the current object, after admission and limited to the subresource's fields.
     ///
     /// For `scale`, `change` gives a `Scale`; the object that is scaled is returned.
     #[allow(clippy::too_many_arguments)]
@@ -85,7 +85,7 @@ impl ApiServer {
     }
 }
 
-/// An object that is being deleted goes when nothing holds it any more.
+/// Whether a terminating object can be removed: it has no finalizers and no grace period.
 fn is_finished(resource: &Resource, object: &Value) -> bool {
     let graceful = object::int_at(object, "/metadata/deletionGracePeriodSeconds").unwrap_or(0) > 0;
     let held = object::finalizers(object).next().is_some()

@@ -1,4 +1,4 @@
-//! What Jobs and DaemonSets are given on their way in: a selector of their own, and a count of their templates.
+//! Server-set fields of workloads: a Job's generated selector and a DaemonSet's template generation.
 
 use embedded_apimachinery::object;
 use embedded_apimachinery::resource::{DAEMON_SETS, JOBS};
@@ -33,7 +33,7 @@ pub fn complete_update(resource: &Resource, current: &Value, changed: &mut Value
     object::set_annotation(changed, TEMPLATE_GENERATION, &generation.to_string());
 }
 
-/// A Job selects its pods by its uid, so that it never takes another's. The labels without a prefix are older.
+/// Makes a Job select pods by its uid, so that it never adopts another Job's. The unprefixed labels are legacy.
 fn select_by_uid(job: &mut Value) {
     let (uid, name) = (object::uid(job).to_owned(), object::name(job).to_owned());
     let labels = object::map_at_mut(job, &["spec", "template", "metadata", "labels"]);
@@ -43,7 +43,7 @@ fn select_by_uid(job: &mut Value) {
     object::map_at_mut(job, &["spec", "selector", "matchLabels"]).insert(CONTROLLER_UID.into(), uid.into());
 }
 
-/// A Job without labels has those of its pods.
+/// Copies the pod template's labels to a Job that has none.
 fn inherit_labels(job: &mut Value) {
     let template = job.pointer("/spec/template/metadata/labels").cloned().unwrap_or_else(|| json!({}));
     let labels = object::map_at_mut(job, &["metadata", "labels"]);
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_with_a_selector_by_hand_keeps_it() {
+    fn a_job_keeps_its_manual_selector() {
         let mut job = json!({"metadata": {"name": "j", "uid": "u", "labels": {"a": "b"}},
             "spec": {"manualSelector": true, "selector": {"matchLabels": {"x": "y"}}, "template": {"metadata": {}}}});
         let before = job.clone();

@@ -21,7 +21,7 @@ pub async fn read(body: Incoming) -> Result<Bytes> {
     }
 }
 
-/// An object in whatever encoding: protobuf tells itself by its first bytes, and JSON is YAML.
+/// Parses a body in any encoding: protobuf is detected by its magic bytes, and JSON is parsed as YAML.
 pub fn parse(body: &[u8]) -> Result<Value> {
     if protobuf::is(body) { protobuf::decode(body) } else { yaml(body).map_err(Status::bad_request) }
 }

@@ -18,13 +18,13 @@ use crate::auth::authenticate::user_of_certificate;
 
 /// How long a client may take for its TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(10);
-/// How long connections may take to end after the shutdown.
+/// How long connections may take to close after shutdown.
 const DRAIN: Duration = Duration::from_secs(2);
 
-/// Serves on all listeners until the shutdown, then ends all connections.
+/// Serves on all listeners until shutdown, then closes all connections.
 ///
 /// # Errors
-/// When a listener cannot be handed to the runtime. Errors of single connections are theirs alone.
+/// Fails if a listener cannot be registered with the runtime. Errors of single connections are not returned.
 pub async fn serve(server: Arc<Server>, listeners: Vec<TcpListener>, tls: rustls::ServerConfig) -> std::io::Result<()> {
     let acceptor = TlsAcceptor::from(Arc::new(tls));
     let tasks = TaskTracker::new();
@@ -54,7 +54,7 @@ async fn accept(server: Arc<Server>, listener: tokio::net::TcpListener, acceptor
                 tasks.spawn(connection(server.clone(), stream, acceptor.clone()));
             }
             Err(error) => {
-                // Out of descriptors: the next accept may find some.
+                // Probably out of file descriptors: retry after a pause.
                 tracing::warn!(%error, "accepting a connection failed");
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
@@ -82,6 +82,6 @@ async fn connection(server: Arc<Server>, stream: TcpStream, acceptor: TlsAccepto
         () = shutdown.cancelled() => {}
     }
     connection.as_mut().graceful_shutdown();
-    // Whoever goes on asking is cut off: this process may live on, and another server take the place of this one.
+    // Disconnect clients that are still active: the process may keep running and start another server.
     let _ = tokio::time::timeout(DRAIN, connection).await;
 }

@@ -1,11 +1,11 @@
-//! The network side: HTTPS, requests and answers.
+//! The HTTPS server: request handling and responses.
 //!
-//! - `listener`: connections; `router`: who answers a request
-//! - `request`, `query`, `negotiate`: what a request asks for
-//! - `read`, `write`, `remove`: the verbs on stored objects; `plain`: parts of objects; `body`: what they are sent
+//! - `listener`: connections; `router`: request dispatch
+//! - `request`, `query`, `negotiate`: request parsing and content negotiation
+//! - `read`, `write`, `remove`: the verbs on stored objects; `plain`: parts of objects; `body`: request bodies
 //! - `watch`: streams of events
 //! - `fields`: field selectors; `show`: objects, tables and bare metadata
-//! - `respond`: answers
+//! - `respond`: responses
 
 pub mod body;
 mod fields;
@@ -35,7 +35,7 @@ use request::RequestInfo;
 
 pub use listener::serve;
 
-/// Everything that answering needs.
+/// State shared by the request handlers.
 pub struct Server {
     pub api: Arc<ApiServer>,
     pub kubelet: Arc<dyn Kubelet>,
@@ -43,7 +43,7 @@ pub struct Server {
     pub shutdown: CancellationToken,
 }
 
-/// One request, authenticated and taken apart.
+/// An authenticated and parsed request.
 pub struct Call {
     pub info: RequestInfo,
     pub method: http::Method,
@@ -57,7 +57,7 @@ impl Call {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// Who writes, for `managedFields`: `fieldManager=`, or the name that the client gives itself.
+    /// The field manager for `managedFields`: `fieldManager=`, or the name in the client's `User-Agent`.
     pub fn manager(&self) -> String {
         if let Some(manager) = self.query.get("fieldManager").filter(|m| !m.is_empty()) {
             return manager.to_owned();

@@ -1,11 +1,11 @@
-//! Which form of an answer a client accepts.
+//! Content negotiation.
 
 use embedded_apimachinery::{Result, Status};
 use serde_json::json;
 
 use crate::protobuf;
 
-/// How objects are shown.
+/// The representation of objects in a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
     Object,
@@ -38,7 +38,7 @@ fn is_json(media: &str) -> bool {
     matches!(media, "application/json" | "*/*" | "application/*")
 }
 
-/// The first clause that can be met wins. Nothing is said in YAML or protobuf: clients that prefer those fall back.
+/// Picks the first supported clause. Responses are never YAML or protobuf: clients that prefer those fall back to JSON.
 pub fn negotiate(accept: Option<&str>) -> Result<Form> {
     let accept = accept.unwrap_or("*/*");
     if accept.trim().is_empty() {
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_form_that_can_be_met_is_taken() {
+    fn the_first_supported_form_is_chosen() {
         for (accept, expected) in [
             (None, Ok(Form::Object)),
             (Some("*/*"), Ok(Form::Object)),

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::request::{form_pairs, is_true};
 
-/// The parameters as they came; the last of a name counts.
+/// Raw query parameters; the last value of a name wins.
 #[derive(Clone, Debug, Default)]
 pub struct Query(Vec<(String, String)>);
 
@@ -28,7 +28,7 @@ impl Query {
         self.get(key).is_some_and(is_true)
     }
 
-    /// A number in Go's terms.
+    /// Parses an integer parameter, with Go's error message.
     pub fn int(&self, key: &str) -> Result<Option<i64>> {
         let Some(text) = self.get(key).filter(|t| !t.is_empty()) else { return Ok(None) };
         let parsed = text.parse();
@@ -66,7 +66,7 @@ impl WriteQuery {
     }
 }
 
-/// Whether `dryRun` asks for one; anything but `All` is a cause.
+/// Whether a dry run is requested. Any value but `All` adds an error to `causes`.
 pub fn dry_run<'a>(values: impl Iterator<Item = &'a str>, causes: &mut Vec<Value>) -> bool {
     let values: Vec<&str> = values.filter(|v| !v.is_empty()).collect();
     if values.iter().any(|v| *v != "All") {

@@ -14,7 +14,7 @@ use super::show::{ListMeta, Show};
 use super::{Call, Server};
 use crate::catalog::Resource;
 
-/// How long a read waits for a version that is not there yet.
+/// How long a read waits for a future resource version.
 const FUTURE_VERSION: Duration = Duration::from_secs(3);
 
 pub async fn get(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>) -> Result<Answer> {
@@ -32,7 +32,7 @@ pub async fn list(server: &Server, call: &Call, resource: &Resource, show: &Show
     if !query.version.is_empty() && query.continue_token.is_none() {
         let version = parse_version(&query.version)?;
         wait_for_version(server, version).await?;
-        // Only the present is kept: an older list cannot be given exactly.
+        // Only the current state is stored, so an older list cannot be returned exactly.
         if query.version_match == "Exact"
             && version < server.api.store.revision()
             && version <= server.api.store.compacted()
@@ -83,7 +83,7 @@ fn decode_token(token: &str) -> Result<(u64, ObjectKey)> {
         let key = ObjectKey::new(value["ns"].as_str()?, value["start"].as_str()?);
         Some((value["rv"].as_u64()?, key))
     };
-    read().ok_or_else(|| Status::bad_request("continue key is not valid: it was not given by this server"))
+    read().ok_or_else(|| Status::bad_request("continue key is not valid: it was not issued by this server"))
 }
 
 fn parse_version(text: &str) -> Result<u64> {
@@ -95,7 +95,7 @@ pub fn bad_version(text: &str) -> String {
     format!("resourceVersion: Invalid value: {text}: strconv.ParseUint: parsing {text}: invalid syntax")
 }
 
-/// Reads at a version of the future wait a little for it.
+/// Waits briefly for the store to reach a future resource version.
 async fn wait_for_version(server: &Server, version: u64) -> Result<()> {
     if version <= server.api.store.revision() {
         return Ok(());

@@ -1,6 +1,6 @@
-//! What a request asks for: the path taken apart (k8s.io/apiserver/pkg/endpoints/request).
+//! Parses a request's method and path (k8s.io/apiserver/pkg/endpoints/request).
 
-/// A request for a resource, or for anything else.
+/// A resource or non-resource request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RequestInfo {
     /// The verb of authorization: `get`, `list`, `watch`, ..., or the HTTP method in lower case.
@@ -18,7 +18,7 @@ pub struct RequestInfo {
 }
 
 impl RequestInfo {
-    /// `query` tells lists from watches.
+    /// Parses a request. `query` distinguishes lists from watches.
     pub fn parse(method: &str, path: &str, query: &str) -> Self {
         let mut info = Self { verb: method.to_lowercase(), path: path.to_owned(), ..Self::default() };
         let decoded: Vec<String> = path.split('/').filter(|p| !p.is_empty()).map(decode).collect();
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_are_taken_apart() {
+    fn paths_are_parsed() {
         for (method, path, query, expected) in [
             ("GET", "/api/v1/pods", "", "list||v1||pods||"),
             ("GET", "/api/v1/pods", "watch=1", "watch||v1||pods||"),

@@ -1,4 +1,4 @@
-//! Answers: JSON, `Status` errors and plain text.
+//! Responses: JSON, `Status` errors and plain text.
 
 use bytes::Bytes;
 use embedded_apimachinery::Status;
@@ -32,7 +32,7 @@ pub fn text(code: u16, text: impl Into<String>) -> Answer {
     with_type(code, full(text.into()), TEXT)
 }
 
-/// What Go's server says about paths that nobody handles.
+/// The response of Go's HTTP server for unhandled paths.
 pub fn page_not_found() -> Answer {
     text(404, "404 page not found\n")
 }
@@ -63,7 +63,7 @@ pub fn status(status: &Status) -> Answer {
     answer
 }
 
-/// Texts that the generic server uses for what it does not serve.
+/// The generic API server's error for a resource that it does not serve.
 pub fn no_such_resource() -> Status {
     Status::new(404, "NotFound", "the server could not find the requested resource").with_details(json!({}))
 }
@@ -73,7 +73,7 @@ pub fn no_such_method() -> Status {
         .with_details(json!({}))
 }
 
-/// A value on its way out that is no failure, as for a deletion.
+/// A `Success` status, as returned for a deletion.
 pub fn success(details: Value) -> Value {
     json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details})
 }

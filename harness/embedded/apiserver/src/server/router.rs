@@ -1,4 +1,4 @@
-//! Who answers a request: authentication, authorization, then discovery, resources or subresources.
+//! Request routing: authentication, authorization, then discovery, resources or subresources.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::catalog::Resource;
 use crate::tables::IncludeObject;
 use crate::{discovery, subresources};
 
-/// Every request ends here and gets an answer. `certificate` is the user of the connection's client certificate.
+/// Handles a request. `certificate` is the user of the connection's client certificate.
 pub async fn answer(server: Arc<Server>, certificate: Option<Arc<User>>, request: Request<Incoming>) -> Answer {
     match handle(&server, certificate.as_deref(), request).await {
         Ok(answer) => answer,
@@ -69,7 +69,7 @@ fn authorize(server: &Server, call: &Call) -> Result<()> {
     if server.api.may(&call.user, &wanted) { Ok(()) } else { Err(wanted.refusal(&call.user)) }
 }
 
-/// The resource of a path; `None` when nobody serves its group.
+/// The resource of a path; `None` if its group is not served.
 fn find(server: &Server, call: &Call) -> Result<Option<Arc<Resource>>> {
     let info = &call.info;
     if let Some(found) = server.api.catalog.find(&info.group, &info.version, &info.resource) {

@@ -1,4 +1,4 @@
-//! Objects as clients asked for them: whole, as rows of a table, or their metadata only.
+//! Renders objects in the requested form: whole, as table rows, or metadata only.
 
 use embedded_apimachinery::Object;
 use serde::Serialize;
@@ -11,14 +11,14 @@ use crate::catalog::Resource;
 use crate::tables::{self, IncludeObject};
 use crate::versions;
 
-/// How the answers of one request look.
+/// The rendering options of one request.
 pub struct Show<'a> {
     pub resource: &'a Resource,
     pub form: Form,
     pub include: IncludeObject,
 }
 
-/// What a list says about itself.
+/// A list's metadata.
 #[derive(Default)]
 pub struct ListMeta {
     pub revision: u64,
@@ -72,7 +72,7 @@ impl Show<'_> {
         }
     }
 
-    /// One line of a watch. `first` says whether a table has to bring its column definitions.
+    /// One line of a watch. With `first`, a table includes its column definitions.
     pub fn event(&self, kind: &str, object: &Value, first: bool) -> Vec<u8> {
         let object = versions::present(self.resource, object);
         let mut line = match self.form {
@@ -101,7 +101,7 @@ struct Event<'a, T: Serialize> {
     object: &'a T,
 }
 
-/// Metadata as an object of its own.
+/// An object's `PartialObjectMetadata`.
 pub fn partial(object: &Value) -> Value {
     json!({"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": object["metadata"]})
 }

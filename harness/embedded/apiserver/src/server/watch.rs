@@ -23,7 +23,7 @@ use super::{Call, Server};
 use crate::catalog::Resource;
 use crate::tables::IncludeObject;
 
-/// How often a quiet watch is told how far it is.
+/// The interval between bookmarks.
 const BOOKMARKS: Duration = Duration::from_secs(60);
 /// Watches without a timeout end after this many seconds, spread so that they do not all return at once.
 const LIFETIME: std::ops::Range<u64> = 1800..3600;
@@ -84,15 +84,15 @@ pub fn watch(
 
 const REPLICATED: [&str; 3] = ["deployments", "replicasets", "statefulsets"];
 
-/// One watch on its way to one client.
+/// The state of one client's watch.
 struct Events {
     resource: Arc<Resource>,
     form: Form,
     include: IncludeObject,
     selection: Selection,
-    /// What existed when the watch began and is still to be sent.
+    /// Initial objects that have not been sent yet.
     existing: VecDeque<Object>,
-    /// The revision to confirm once all that has been sent.
+    /// The revision of the bookmark that follows the initial objects.
     closing_bookmark: Option<u64>,
     watcher: Option<Watcher>,
     failure: Option<Status>,
@@ -127,7 +127,7 @@ impl Events {
             let event = self.wait().await?;
             self.push(&mut chunk, event);
         }
-        // What else is there already goes out together.
+        // Batch any further events that are ready.
         while chunk.len() < CHUNK
             && self.failure.is_none()
             && let Some(watcher) = &mut self.watcher
@@ -183,7 +183,7 @@ impl Events {
         self.first = false;
     }
 
-    /// An object of the kind that says nothing but how far the watch is.
+    /// A bookmark: an empty object of the watched kind with only a resource version.
     fn bookmark(&self, revision: u64, initial: bool) -> Value {
         let mut object = json!({"kind": self.resource.kind, "apiVersion": self.resource.api_version(), "metadata": {}});
         if let Some(schema) = &self.resource.schema {
@@ -209,7 +209,8 @@ enum Step {
     Failed(Status),
 }
 
-/// An event as somebody sees it who selects: what leaves the selection is deleted, what enters it is added.
+/// Filters an event through a selector: an object that leaves the selection is `DELETED`, one that enters it is
+/// `ADDED`.
 fn seen_through(selection: &Selection, event: &WatchEvent) -> Option<(&'static str, Object)> {
     let before = event.previous.as_ref().filter(|o| selection.matches(o));
     let is = event.kind != EventType::Deleted && selection.matches(&event.object);

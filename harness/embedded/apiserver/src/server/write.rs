@@ -30,7 +30,7 @@ fn plain_object(kind: &str, bytes: &Bytes) -> Result<Decoded> {
     let object = body::parse(bytes)?;
     if !object.is_object() {
         return Err(Status::bad_request(format!(
-            "the object provided is unrecognized (must be of type {kind}): it is no object"
+            "the object provided is unrecognized (must be of type {kind}): it is not an object"
         )));
     }
     Ok(Decoded { object, warnings: Vec::new() })
@@ -40,7 +40,7 @@ fn options(call: &Call, query: &WriteQuery) -> WriteOptions {
     WriteOptions { dry_run: query.dry_run, manager: Some(call.manager()), ..WriteOptions::default() }
 }
 
-/// A write to another version of the resource than the stored one is a write to that.
+/// The resource's storage version, which writes to any other version are converted to.
 fn stored(server: &Server, resource: &Resource) -> Result<std::sync::Arc<Resource>> {
     server.api.stored(&resource.id)
 }
@@ -131,7 +131,7 @@ pub async fn patch(server: &Server, call: &Call, resource: &Resource, show: &Sho
         &mut |current| {
             let mut shown = versions::present(resource, current).into_owned();
             if kind != PatchKind::Json {
-                // Owners are kept aside, so that merging neither copies nor shows them.
+                // Strip `managedFields`, so that the merge neither copies nor exposes them.
                 object::metadata_mut(&mut shown).shift_remove("managedFields");
             }
             let decoded = patch_object(resource, kind, &shown, &bytes, query.field_validation)?;
@@ -148,7 +148,7 @@ pub async fn patch(server: &Server, call: &Call, resource: &Resource, show: &Sho
     Ok(answer)
 }
 
-/// A patch makes no other object of what it changes.
+/// Rejects a patch that changes the object's name or UID.
 fn check_identity(resource: &Resource, current: &Value, patched: &Value) -> Result<()> {
     if !object::name(patched).is_empty() {
         check_name(object::name(current), patched)?;
@@ -160,7 +160,7 @@ fn check_identity(resource: &Resource, current: &Value, patched: &Value) -> Resu
     let cause = json!({"reason": "FieldValueInvalid", "message": format!("Invalid value: {uid:?}: field is immutable"),
         "field": "metadata.uid"});
     let mut status = Status::invalid(&resource.id.group, &resource.kind, object::name(current), vec![cause.clone()]);
-    // It is looked at twice.
+    // Kubernetes validates the UID twice, so the cause appears twice.
     if let Some(causes) = status.details["causes"].as_array_mut() {
         causes.push(cause);
     }

@@ -1,11 +1,11 @@
-//! Which container of a pod `log`, `exec` and `attach` are about.
+//! Selects the target container for `log`, `exec` and `attach`.
 
 use embedded_apimachinery::{Result, Status, object};
 use serde_json::Value;
 
 const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
 
-/// The container that was named, or the only one. Errors are 400s in the words of Kubernetes.
+/// The named container, or else the default or only one. Errors are 400s with Kubernetes' messages.
 pub fn choose(pod: &Value, stated: &str) -> Result<String> {
     let name = object::name(pod);
     if !stated.is_empty() {

@@ -1,4 +1,4 @@
-//! The `eviction` subresource: the request taken apart.
+//! Request parsing for the `eviction` subresource.
 
 use bytes::Bytes;
 use embedded_apimachinery::{Result, Status, object};
@@ -26,7 +26,7 @@ pub fn evict(server: &Server, call: &Call, bytes: &Bytes) -> Result<Answer> {
     Ok(respond::json(201, &created()))
 }
 
-/// The version that was removed is still understood.
+/// Decodes an Eviction. The removed `policy/v1beta1` is still accepted.
 fn read(mut sent: Value) -> Result<Value> {
     if object::api_version(&sent) == "policy/v1beta1" {
         sent["apiVersion"] = "policy/v1".into();

@@ -51,8 +51,8 @@ pub fn exec(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Re
     Ok(answer)
 }
 
-/// Lets a client talk to a running container, as `kubectl run -i` and `kubectl debug -i` do. Where none runs any more the client is
-/// told so after the upgrade, and kubectl shows the container's log instead.
+/// Attaches a client to a running container, as `kubectl run -i` and `kubectl debug -i` do. If the container has
+/// exited, the client gets an error after the upgrade, and kubectl shows the container's log instead.
 pub fn attach(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<Answer> {
     let (pod, options) = match prepare(server, call)? {
         Ok(prepared) => prepared,
@@ -75,7 +75,7 @@ pub fn attach(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> 
     Ok(answer)
 }
 
-/// Checks the request before the connection is upgraded. The inner error is an answer that is no `Status`.
+/// Checks the request before the connection is upgraded. The inner error is a response that is not a `Status`.
 fn prepare(server: &Server, call: &Call) -> Result<std::result::Result<(Object, ExecOptions), Answer>> {
     let name = call.info.name.as_str();
     let pod = server.api.find(&PODS, &call.info.namespace, name).ok_or_else(|| Status::not_found(&PODS, name))?;
@@ -120,14 +120,14 @@ async fn run(
                             return;
                         }
                     }
-                    // A client that went away takes its command along.
+                    // The client disconnected: dropping the session terminates the command.
                     () = &mut client => return,
                 }
             }
             match exit.await {
                 Ok(Ok(code)) => exited(code, command, protocol),
                 Ok(Err(status)) => failure(&status),
-                Err(_) => failure(&Status::internal("the command's end was not reported")),
+                Err(_) => failure(&Status::internal("the command's exit status was not reported")),
             }
         }
     };
@@ -135,7 +135,7 @@ async fn run(
     websocket::close(outgoing, incoming).await;
 }
 
-/// Passes on what the client sends until it goes away.
+/// Forwards the client's input until it disconnects.
 async fn feed(incoming: &mut Frames, mut stdin: Option<mpsc::Sender<Bytes>>, resize: Option<mpsc::Sender<(u16, u16)>>) {
     while let Some((channel, bytes)) = websocket::receive(incoming).await {
         match channel {

@@ -1,4 +1,4 @@
-//! The `log` subresource: what containers wrote.
+//! The `log` subresource: container logs.
 
 use embedded_apimachinery::kubelet::LogOptions;
 use embedded_apimachinery::resource::PODS;

@@ -50,13 +50,13 @@ pub async fn answer(
         "attach" => exec::attach(server, call, request),
         "portforward" => portforward::forward(server, call, request),
         "proxy" if *resource.id.resource != *"nodes" => proxy::forward(server, call, resource, request).await,
-        "proxy" => Err(Status::new(501, "NotImplemented", "nodes here have nothing to proxy to")),
+        "proxy" => Err(Status::new(501, "NotImplemented", "the embedded cluster does not support the node proxy")),
         "binding" => bind(server, call, &body::read(request.into_body()).await?),
         _ => plain::answer(server, call, resource, request).await,
     }
 }
 
-/// Resources that only answer: reviews and bindings.
+/// Handles resources that store nothing: reviews and bindings.
 pub fn review(server: &Server, call: &Call, resource: &Resource, bytes: &Bytes) -> Result<Answer> {
     if *resource.id.resource == *"bindings" {
         return bind(server, call, bytes);
@@ -90,7 +90,7 @@ fn bind(server: &Server, call: &Call, bytes: &Bytes) -> Result<Answer> {
     Ok(respond::json(201, &created()))
 }
 
-/// The answer of subresources that create nothing to show.
+/// The 201 response of subresources that return no object.
 pub fn created() -> Value {
     json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201})
 }

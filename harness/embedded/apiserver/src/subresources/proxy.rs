@@ -17,7 +17,7 @@ use crate::server::respond::Answer;
 use crate::server::{Call, Server};
 
 const DEFAULT_PORT: u16 = 80;
-/// They are about one connection, and the pod's is another one than the client's.
+/// Headers that apply to a single connection and are not forwarded.
 const HOP_BY_HOP: [header::HeaderName; 6] = [
     header::CONNECTION,
     header::PROXY_AUTHENTICATE,
@@ -50,7 +50,7 @@ pub async fn forward(
     let shutdown = server.shutdown.clone().cancelled_owned();
     tokio::spawn(async move {
         tokio::select! {
-            // How it ends is seen by whoever reads the answer.
+            // Connection errors surface when the response is read.
             _ = driver => {}
             () = shutdown => {}
         }
@@ -61,11 +61,11 @@ pub async fn forward(
     Ok(Response::from_parts(parts, body.map_err(std::io::Error::other).boxed_unsync()))
 }
 
-/// The request as the pod gets it.
+/// The request to send to the pod.
 fn outgoing(call: &Call, host: &str, request: Request<Incoming>) -> Result<Request<Incoming>> {
     let query = request.uri().query().map(|q| format!("?{q}")).unwrap_or_default();
     let path = format!("/{}{query}", call.info.rest);
-    let uri = path.parse().map_err(|_| Status::bad_request(format!("{path:?} is no path that can be asked for")))?;
+    let uri = path.parse().map_err(|_| Status::bad_request(format!("{path:?} is not a valid request path")))?;
     let (mut parts, body) = request.into_parts();
     parts.uri = uri;
     parts.version = http::Version::HTTP_11;
@@ -126,7 +126,7 @@ fn behind_service(server: &Server, namespace: &str, name: &str, port: &str) -> R
     Ok((pod, number))
 }
 
-/// What a port of a Service leads to: a number or a name.
+/// The target of a Service port: a number or a name.
 fn target_port(service: &Value, port: &str) -> Option<String> {
     let ports = object::list_at(service, "/spec/ports");
     let found = match (port, ports) {

@@ -6,20 +6,20 @@ use embedded_apimachinery::kubelet::Duplex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 
-/// Chunks that may wait in either direction before the sender has to.
+/// How many chunks are buffered in each direction before the sender blocks.
 pub const BACKLOG: usize = 16;
 const BUFFER: usize = 16 * 1024;
 
-/// What the pod's side of a port has to say.
+/// An event from the pod's side of a forwarded port.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FromPod {
     Data(Bytes),
-    /// The port could not be reached; nothing else comes.
+    /// The port could not be reached; no further events follow.
     Failed(String),
     End,
 }
 
-/// Moves bytes until the pod's side ends. `key` tells the receiver which port it is.
+/// Copies bytes until the pod's side closes. `key` identifies the port to the receiver.
 pub async fn pump<K: Copy>(
     connection: Result<Box<dyn Duplex>>,
     key: K,
@@ -33,7 +33,7 @@ pub async fn pump<K: Copy>(
         }
         Err(status) => FromPod::Failed(status.message),
     };
-    // A client that is gone needs no goodbye.
+    // Fails only if the client has disconnected.
     let _ = sender.send((key, last)).await;
 }
 

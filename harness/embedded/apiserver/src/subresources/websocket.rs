@@ -22,10 +22,10 @@ pub type Frames = SplitStream<Socket>;
 /// How long the client may take to answer our closing frame.
 const CLOSE: std::time::Duration = std::time::Duration::from_secs(2);
 
-/// The handshake, answered with 101; the socket comes once that answer is sent.
+/// The handshake and its 101 response. The socket is available once the response is sent.
 pub struct Handshake {
     pub answer: Answer,
-    /// The protocol that was agreed on, one of those that the server speaks.
+    /// The negotiated subprotocol.
     pub protocol: &'static str,
     upgrade: OnUpgrade,
 }
@@ -34,7 +34,7 @@ impl Handshake {
     /// Agrees on the first of the server's protocols that the client offers.
     ///
     /// # Errors
-    /// 400 for requests that ask for no upgrade to a WebSocket or for protocols that are not spoken here.
+    /// 400 if the request is not a WebSocket upgrade or offers no supported protocol.
     pub fn new(mut request: Request<Incoming>, spoken: &[&'static str]) -> Result<Self> {
         let text = |name: header::HeaderName| {
             request.headers().get(name).and_then(|v| v.to_str().ok()).unwrap_or_default().to_owned()
@@ -119,7 +119,7 @@ pub async fn receive(incoming: &mut Frames) -> Option<(u8, Bytes)> {
     }
 }
 
-/// Says goodbye and waits for the client to do the same, so that nothing that was sent is lost.
+/// Sends a close frame and waits for the client's, so that no sent data is lost.
 pub async fn close(mut outgoing: Outgoing, mut incoming: Frames) {
     let frame = CloseFrame { code: CloseCode::Normal, reason: "".into() };
     let _ = outgoing.send(Message::Close(Some(frame))).await;

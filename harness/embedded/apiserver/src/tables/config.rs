@@ -81,7 +81,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn events_say_what_they_are_about() {
+    fn event_rows_show_object_source_and_count() {
         let event = json!({"involvedObject": {"kind": "Pod", "name": "p"}, "source": {"component": "kubelet",
             "host": "n1"}, "count": 3, "message": "text\n"});
         let cells = super::event(&event, Utc::now());

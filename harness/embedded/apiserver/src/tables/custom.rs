@@ -1,4 +1,4 @@
-//! Custom resources: the columns that their definition asks for.
+//! Table columns of custom resources, from `additionalPrinterColumns`.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object;

@@ -20,7 +20,7 @@ use crate::catalog::Resource;
 use crate::server::show::partial;
 use column::{Column, age};
 
-/// How much of the object comes with its row.
+/// How much of the object is included with its row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum IncludeObject {
     None,
@@ -40,7 +40,7 @@ impl IncludeObject {
     }
 }
 
-/// How one kind is shown.
+/// The columns and cells of one kind.
 struct Printer {
     columns: &'static [Column],
     cells: fn(&Value, DateTime<Utc>) -> Vec<Value>,

@@ -1,4 +1,4 @@
-//! Pods: what their containers add up to.
+//! Pod table rows, summarized from container statuses.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::{object, resource, timestamp};
@@ -179,7 +179,7 @@ fn readiness_gates(pod: &Value) -> String {
     format!("{met}/{}", gates.len())
 }
 
-/// Rows of finished pods say so, for clients that hide them.
+/// The `Completed` row condition of finished pods, for clients that hide them.
 pub fn row_conditions(resource: &Resource, pod: &Value) -> Vec<Value> {
     if resource.id != resource::PODS {
         return Vec::new();
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_tells_what_holds_the_pod_up() {
+    fn status_column_shows_the_blocking_reason() {
         let running = json!({"ready": true, "state": {"running": {}}});
         let waiting = json!({"state": {"waiting": {"reason": "ErrImagePull"}}});
         let failed = json!({"state": {"terminated": {"exitCode": 1, "reason": "Error"}}});

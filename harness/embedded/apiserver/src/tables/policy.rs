@@ -164,7 +164,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn metrics_show_what_is_and_what_is_wanted() {
+    fn metrics_show_current_and_target_values() {
         let metric = json!({"type": "Resource", "resource": {"name": "cpu", "target": {"averageUtilization": 50}}});
         let mut autoscaler = json!({"spec": {"metrics": [metric]}});
         assert_eq!(metrics(&autoscaler), "cpu: <unknown>/50%");

@@ -1,4 +1,4 @@
-//! Workloads: how many of their pods there are and should be.
+//! Workload table rows: current and desired pod counts.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::{object, timestamp};
@@ -239,7 +239,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn jobs_show_how_far_they_are() {
+    fn jobs_show_their_progress() {
         let running = json!({"metadata": {"name": "j"}, "spec": {"completions": 3}, "status": {"succeeded": 1}});
         let cells = job(&running, Utc::now());
         assert_eq!((&cells[1], &cells[2], &cells[3]), (&json!("Running"), &json!("1/3"), &json!("")));

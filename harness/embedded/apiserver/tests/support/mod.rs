@@ -42,7 +42,7 @@ pub async fn start() -> TestServer {
     TestServer { api, client, _running: shutdown.drop_guard() }
 }
 
-/// Echoes: commands print what they were given and what comes on their input, ports send back what they receive.
+/// An echoing kubelet: commands print their arguments and stdin, and ports echo what they receive.
 struct Memory;
 
 #[async_trait]
@@ -77,7 +77,7 @@ impl Kubelet for Memory {
             return Ok(Box::new(http_server()));
         }
         if port != 80 {
-            return Err(Status::internal(format!("nobody listens on port {port}")));
+            return Err(Status::internal(format!("connection refused on port {port}")));
         }
         let (near, mut far) = tokio::io::duplex(1024);
         tokio::spawn(async move {

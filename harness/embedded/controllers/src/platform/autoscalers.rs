@@ -1,7 +1,8 @@
-//! HorizontalPodAutoscalers: as many replicas as the use of their pods asks for, within bounds and at a pace.
+//! The HorizontalPodAutoscaler controller: scales workloads by their pods' resource usage, within bounds and rate
+//! limits.
 //!
-//! - [`utilization`]: what a metric asks for
-//! - [`behavior`]: how much of that is done now
+//! - [`utilization`]: the replica count that a metric proposes
+//! - [`behavior`]: stabilization and rate limits
 //!
 //! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale. Clusters without `metrics.k8s.io` only keep
 //! workloads within their bounds, as Kubernetes does without a metrics server.
@@ -26,7 +27,7 @@ use utilization::{Measured, Proposal};
 
 use crate::runtime::{Action, Change, Controller, Plan, Report, View};
 
-/// What can be scaled, by kind.
+/// The scalable resources, by kind.
 const TARGETS: [(&str, GroupResource); 4] = [
     ("Deployment", DEPLOYMENTS),
     ("StatefulSet", STATEFUL_SETS),
@@ -42,12 +43,12 @@ pub struct Autoscalers {
     known: HashMap<ObjectKey, Known>,
 }
 
-/// What is remembered of an autoscaler.
+/// The controller's state for one autoscaler.
 #[derive(Default)]
 struct Known {
     uid: String,
     history: History,
-    /// When its metrics were last looked at.
+    /// When its metrics were last evaluated.
     measured: Option<DateTime<Utc>>,
 }
 
@@ -61,7 +62,7 @@ impl Controller for Autoscalers {
         others.into_iter().chain(TARGETS.map(|(_, resource)| resource)).collect()
     }
 
-    /// Of a target only its replicas matter at once; the rest is looked at as time goes by.
+    /// Of a target's changes only `spec.replicas` triggers a reconcile; the periodic sync picks up the rest.
     fn keys(&self, view: &View, change: &Change) -> Vec<ObjectKey> {
         let concerns = |field: &str| {
             let value = |object: &Option<Object>| object.as_deref().map(|object| object["spec"][field].clone());
@@ -91,20 +92,20 @@ impl Controller for Autoscalers {
         if known.uid != object::uid(autoscaler) {
             *known = Known { uid: object::uid(autoscaler).to_owned(), ..Known::default() };
         }
-        let mut plan = known.look_at(view, autoscaler, now);
+        let mut plan = known.reconcile(view, autoscaler, now);
         plan.recheck_after(known.due(now));
         plan
     }
 }
 
 impl Known {
-    /// When the metrics are to be looked at again.
+    /// The time until the next evaluation of the metrics.
     fn due(&self, now: DateTime<Utc>) -> Duration {
         let since = self.measured.and_then(|last| (now - last).to_std().ok()).unwrap_or_default();
         PERIOD.checked_sub(since).filter(|rest| !rest.is_zero()).unwrap_or(PERIOD)
     }
 
-    fn look_at(&mut self, view: &View, autoscaler: &Object, now: DateTime<Utc>) -> Plan {
+    fn reconcile(&mut self, view: &View, autoscaler: &Object, now: DateTime<Utc>) -> Plan {
         let mut next = Next::of(autoscaler);
         let (resource, target) = match target(view, autoscaler) {
             Ok((_, target)) if object::is_deleting(target) => return Plan::default(),
@@ -127,7 +128,7 @@ impl Known {
         }
         let (wanted, reason) = match bounded(spec, replicas) {
             Some((wanted, reason)) => (wanted, reason.to_owned()),
-            // Changes of the target's replicas do not make time pass faster.
+            // A change of the target's replicas does not shorten the sync period.
             None if self.measured.is_some_and(|last| (now - last).to_std().unwrap_or_default() < PERIOD) => {
                 return Plan::default();
             }
@@ -152,7 +153,7 @@ impl Known {
         plan
     }
 
-    /// The replicas that its metrics lead to, and why. Nothing where no metric can be had.
+    /// The replica count that the metrics call for, and the reason. `None` if no metric is usable.
     fn measure(
         &mut self,
         view: &View,
@@ -176,7 +177,7 @@ impl Known {
             Err(_) => json!({"type": ""}),
         };
         next.status["currentMetrics"] = found.iter().map(current).collect();
-        // What is not known might ask for more, so that only the others may add pods.
+        // A failed metric might need more replicas, so the remaining metrics may only scale up.
         let usable = highest.filter(|highest| failed.is_none() || highest.replicas > replicas);
         let Some(proposal) = usable else {
             if let Some((reason, why)) = failed {
@@ -199,7 +200,7 @@ impl Known {
     }
 }
 
-/// The status that an autoscaler gets.
+/// An autoscaler's next status.
 struct Next {
     status: Value,
     warning: Option<(&'static str, String)>,
@@ -268,7 +269,7 @@ fn resource_of(autoscaler: &Value) -> Option<GroupResource> {
     TARGETS.into_iter().find(|(name, resource)| *name == kind && resource.group == group).map(|(_, resource)| resource)
 }
 
-/// Of its `apiVersion` only the group counts: the version is that which the API prefers.
+/// The group of a target's `apiVersion`. The version is ignored: the API's preferred one is used.
 fn target_group(reference: &Value) -> &str {
     str_at(reference, "/apiVersion").split_once('/').map_or("", |(group, _)| group)
 }
@@ -277,7 +278,7 @@ fn target_name(autoscaler: &Value) -> &str {
     str_at(autoscaler, "/spec/scaleTargetRef/name")
 }
 
-/// The replicas that a workload must have whatever its metrics say, and why.
+/// If the replica count is outside the autoscaler's bounds: the bound to scale to, and the reason.
 fn bounded(spec: &Value, replicas: i64) -> Option<(i64, &'static str)> {
     let (least, most) = (int_at(spec, "/minReplicas").unwrap_or(1), int_at(spec, "/maxReplicas").unwrap_or(i64::MAX));
     match replicas {
@@ -292,7 +293,7 @@ mod tests {
     use super::*;
     use crate::testing::Cluster;
 
-    /// A cluster with a Deployment of so many replicas, which an autoscaler keeps between 2 and 4.
+    /// A cluster with a Deployment of `replicas` replicas, which an autoscaler keeps between 2 and 4.
     fn cluster(replicas: i64) -> Cluster {
         let mut cluster = Cluster::new(vec![Box::new(Autoscalers::default())]);
         let labels = json!({"app": "web"});
@@ -318,7 +319,7 @@ mod tests {
         cluster
     }
 
-    /// The same with pods that use so much CPU.
+    /// Like `cluster`, with metrics that report `cpu` for each pod.
     fn measured(replicas: i64, cpu: &str) -> Cluster {
         let cluster = cluster(0);
         let definition = json!({"metadata": {"name": "pods.metrics.k8s.io"}});
@@ -380,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_found_is_not_scaled() {
+    fn an_unknown_target_is_not_scaled() {
         let mut cluster = cluster(2);
         cluster.modify(&HORIZONTAL_POD_AUTOSCALERS, "web", "", &|scaler| {
             scaler["spec"]["scaleTargetRef"]["apiVersion"] = "extensions/v1beta1".into();
@@ -391,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn busy_pods_get_company_up_to_the_maximum() {
+    fn high_usage_scales_up_to_the_maximum() {
         let busy = measured(2, "75m");
         assert_eq!(replicas(&busy), json!(3));
         assert_eq!(condition(&busy, "ScalingActive"), "True ValidMetricFound");

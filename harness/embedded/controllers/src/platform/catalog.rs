@@ -1,5 +1,5 @@
-//! The kinds of objects there are: what the garbage collector follows owner references through, and what a namespace
-//! may contain.
+//! The known object kinds, used by the garbage collector to resolve owner references and by the namespace controller to
+//! find a namespace's content.
 
 use embedded_apimachinery::object::{list_at, str_at};
 use embedded_apimachinery::resource::*;
@@ -60,7 +60,7 @@ pub const BUILTIN: &[(GroupResource, &str, bool)] = &[
     (VOLUME_ATTACHMENTS, "VolumeAttachment", false),
 ];
 
-/// What a kind is called among resources, and whether it lives in namespaces.
+/// A kind's resource name and scope.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kind {
     pub resource: GroupResource,

@@ -1,4 +1,4 @@
-//! What the platform controllers are told about the cluster they run in.
+//! Cluster settings for the platform controllers.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,7 @@ pub struct Config {
     pub node_grace: Duration,
     /// How long after its deletion the content of a namespace stays.
     pub namespace_grace: Duration,
-    /// Nodes get a /24 of this /16 each, as `10.244.3.0/24`: the first two numbers.
+    /// The first two octets of the /16 from which each node gets a /24, such as `10.244.3.0/24`.
     pub pod_network: [u8; 2],
 }
 

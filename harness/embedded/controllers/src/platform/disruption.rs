@@ -1,7 +1,7 @@
 //! PodDisruptionBudgets: how many of the selected pods may be evicted now.
 //!
-//! Rules: kubernetes.io/docs/concepts/workloads/pods/disruptions. A budget promises nothing until its status is
-//! observed, so every doubt ends in "none".
+//! Rules: kubernetes.io/docs/concepts/workloads/pods/disruptions. A budget guarantees nothing until its status is
+//! observed, so any uncertainty allows zero disruptions.
 
 use chrono::{DateTime, TimeDelta, Utc};
 use embedded_apimachinery::intstr;
@@ -19,7 +19,7 @@ use crate::runtime::{Action, Change, Controller, Plan, View};
 /// How long an eviction that was granted may take before the pod counts again.
 const DELETION_TIMEOUT: TimeDelta = TimeDelta::seconds(120);
 
-/// The figures of a budget.
+/// A budget's computed pod counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Allowance {
     pub expected: i64,
@@ -27,8 +27,8 @@ pub struct Allowance {
     pub allowed: i64,
 }
 
-/// The arithmetic of a budget. `selected` pods match it, `healthy` of them are ready and not about to go; `scale` is
-/// the sum of the replicas that their controllers want. Percentages are of `scale`, rounded up.
+/// Computes a budget's counts. `selected` pods match it, `healthy` of them are ready and not being disrupted; `scale`
+/// is the sum of their controllers' desired replicas. Percentages are of `scale`, rounded up.
 pub fn allowance(spec: &Value, selected: i64, healthy: i64, scale: i64) -> Allowance {
     let scaled = |value: &Value| intstr::scaled(value, scale, true).unwrap_or(0);
     let (expected, desired_healthy) = match (set(spec, "maxUnavailable"), set(spec, "minAvailable")) {
@@ -46,7 +46,7 @@ fn set<'a>(spec: &'a Value, field: &str) -> Option<&'a Value> {
     spec.get(field).filter(|value| !value.is_null())
 }
 
-/// Whether the figures depend on what the controllers of the pods want.
+/// Whether the counts depend on the desired replicas of the pods' controllers.
 fn needs_scale(spec: &Value) -> bool {
     set(spec, "maxUnavailable").is_some() || set(spec, "minAvailable").is_some_and(Value::is_string)
 }
@@ -83,13 +83,13 @@ impl Controller for DisruptionBudgets {
 
     fn plan(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>) -> Plan {
         match view.get(&POD_DISRUPTION_BUDGETS, key) {
-            Some(budget) => look_at(view, budget, now),
+            Some(budget) => reconcile(view, budget, now),
             None => Plan::default(),
         }
     }
 }
 
-fn look_at(view: &View, budget: &Object, now: DateTime<Utc>) -> Plan {
+fn reconcile(view: &View, budget: &Object, now: DateTime<Utc>) -> Plan {
     let selector = LabelSelector::from_object(budget.pointer("/spec/selector"));
     let namespace = object::namespace(budget);
     let pods: Vec<&Object> =
@@ -117,7 +117,7 @@ fn look_at(view: &View, budget: &Object, now: DateTime<Utc>) -> Plan {
         }
     };
     if status == budget["status"] {
-        // Nothing new to say either, unless it was never said.
+        // The status is unchanged, so its events were already emitted.
         plan.actions.clear();
     } else {
         let mut changed = Value::clone(budget);
@@ -133,7 +133,7 @@ struct Scale {
     unmanaged: usize,
 }
 
-/// What the controllers of these pods want together, each counted once.
+/// The total desired replicas of these pods' controllers, each counted once.
 fn scale_of(view: &View, pods: &[&Object]) -> Result<Scale, String> {
     let mut seen: Vec<String> = Vec::new();
     let mut scale = Scale::default();
@@ -174,10 +174,10 @@ fn top_controller<'a>(view: &'a View, pod: &Value, reference: &Value) -> Result<
     Ok(above.filter(|above| object::is_controlled_by(controller, above)).unwrap_or(controller))
 }
 
-/// Evictions that were granted and whose pods are not seen to go yet. Those that take too long are given up.
+/// Granted evictions whose pods are not terminating yet. Entries expire after [`DELETION_TIMEOUT`].
 ///
-/// The eviction marks the pod before it spends the allowance, so a pod without the mark is another one: a member of a
-/// StatefulSet that has come back under its name.
+/// An eviction marks the pod before it charges the budget, so an unmarked pod is a different one: a StatefulSet pod
+/// that was recreated under the same name.
 fn disrupted(budget: &Object, pods: &[&Object], now: DateTime<Utc>, plan: &mut Plan) -> Map<String, Value> {
     let granted = budget.pointer("/status/disruptedPods").and_then(Value::as_object);
     let mut kept = Map::new();
@@ -210,15 +210,16 @@ fn status(budget: &Value, pods: &[&Object], scale: i64, disrupted: Map<String, V
         !object::is_deleting(pod) && !disrupted.contains_key(object::name(pod)) && object::pod_is_ready(pod)
     };
     let healthy = count(pods.iter().filter(counts));
-    let figures = allowance(&budget["spec"], count(pods.iter()), healthy, scale);
+    let allowed_counts = allowance(&budget["spec"], count(pods.iter()), healthy, scale);
     let mut status = json!({
-        "observedGeneration": object::generation(budget), "disruptionsAllowed": figures.allowed,
-        "currentHealthy": healthy, "desiredHealthy": figures.desired_healthy, "expectedPods": figures.expected,
+        "observedGeneration": object::generation(budget), "disruptionsAllowed": allowed_counts.allowed,
+        "currentHealthy": healthy, "desiredHealthy": allowed_counts.desired_healthy, "expectedPods": allowed_counts.expected,
     });
     if !disrupted.is_empty() {
         status["disruptedPods"] = disrupted.into();
     }
-    let (truth, reason) = if figures.allowed > 0 { ("True", "SufficientPods") } else { ("False", "InsufficientPods") };
+    let (truth, reason) =
+        if allowed_counts.allowed > 0 { ("True", "SufficientPods") } else { ("False", "InsufficientPods") };
     status["conditions"] = json!([condition(budget, truth, reason, "", object::generation(budget))]);
     status
 }

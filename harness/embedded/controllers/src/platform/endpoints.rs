@@ -1,4 +1,4 @@
-//! Which pods stand behind a Service: EndpointSlices, and the older Endpoints beside them.
+//! The EndpointSlice and legacy Endpoints controllers.
 //!
 //! Rules: kubernetes.io/docs/concepts/services-networking/endpoint-slices.
 
@@ -22,7 +22,7 @@ const HEADLESS: &str = "service.kubernetes.io/headless";
 /// Writes EndpointSlices.
 pub struct EndpointSlices;
 
-/// Writes Endpoints, for who still reads them.
+/// Writes Endpoints, for clients that still read them.
 pub struct LegacyEndpoints;
 
 impl Controller for EndpointSlices {
@@ -84,13 +84,13 @@ fn keys_of_service_or_pod(view: &View, change: &Change) -> Vec<ObjectKey> {
     view.list(&SERVICES, &namespace).filter(selects).map(|service| ObjectKey::of(service)).collect()
 }
 
-/// What a Service selects; `None` for those whose endpoints somebody else writes.
+/// A Service's selector; `None` if this controller does not manage its endpoints.
 fn selector(service: &Value) -> Option<LabelSelector> {
     let selector = LabelSelector::from_map(service.pointer("/spec/selector"));
     (!selector.is_empty() && str_at(service, "/spec/type") != "ExternalName").then_some(selector)
 }
 
-/// The pods of a Service that have an address and have not ended, in order of name.
+/// A Service's non-terminal pods that have an IP, in order of name.
 fn pods_of<'a>(view: &'a View, service: &'a Value, selector: &LabelSelector) -> Vec<&'a Object> {
     view.list(&PODS, object::namespace(service))
         .filter(|pod| selector.matches_object(pod) && !object::pod_is_terminal(pod))

@@ -1,4 +1,4 @@
-//! Taints of effect `NoExecute` drive out the pods that do not tolerate them, at once or when their time is up.
+//! Taint-based eviction: `NoExecute` taints evict pods at once, or when their `tolerationSeconds` expire.
 //!
 //! Rules: kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration.
 
@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::disruption_target;
 use crate::runtime::{Action, Change, Controller, Plan, View};
 
-/// Remembers since when pods have been tolerating, as taints need not say when they were added.
+/// The taint eviction controller. Tracks when each pod began to tolerate a taint, since `timeAdded` is optional.
 #[derive(Default)]
 pub struct TaintEviction {
     since: HashMap<ObjectKey, DateTime<Utc>>,
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_taint_brings_up_every_pod_of_the_node() {
+    fn a_new_taint_enqueues_every_pod_of_the_node() {
         let view = View::of([golden(), pod(json!([]))]);
         let object = |(_, value): (GroupResource, Value)| Some(Object::new(value));
         let change = Change { resource: NODES, before: object(node(json!([]))), after: object(golden()) };

@@ -1,7 +1,7 @@
-//! Garbage collection: what is owned goes with its owners.
+//! Garbage collection: dependents are deleted with their owners.
 //!
-//! Owners that are gone take their dependents with them (background); owners that are being deleted in the foreground
-//! wait for the dependents that block them; owners that orphan let go of theirs first. Rules:
+//! Background deletion removes dependents after their owner; foreground deletion keeps the owner until its blocking
+//! dependents are deleted; orphan deletion first removes the dependents' owner references. Rules:
 //! kubernetes.io/docs/concepts/architecture/garbage-collection.
 
 use chrono::{DateTime, Utc};
@@ -47,7 +47,7 @@ impl Controller for GarbageCollector {
         } else if !object::owner_references(object).is_empty() {
             keys.push(own());
         }
-        // Who stops blocking an owner in the foreground sets it free.
+        // Removing a blocking owner reference may unblock a foreground deletion.
         if change.before.as_deref().is_some_and(|b| object::owner_references(b) != object::owner_references(object)) {
             let before = change.before.as_deref().unwrap_or(object);
             keys.extend(owners(view, before).map(|(resource, owner)| key_of(&resource, owner)));
@@ -64,7 +64,7 @@ impl Controller for GarbageCollector {
     }
 }
 
-/// `apps/deployments:<namespace>` stands where other controllers have the namespace.
+/// The queue key of an object. Its namespace field also holds the resource: `apps/deployments:<namespace>`.
 fn key_of(resource: &GroupResource, object: &Value) -> ObjectKey {
     let namespace = format!("{}/{}:{}", resource.group, resource.resource, object::namespace(object));
     ObjectKey::new(namespace, object::name(object))
@@ -76,7 +76,7 @@ fn resource_and_key(key: &ObjectKey) -> (GroupResource, ObjectKey) {
     (GroupResource::new(group, resource), ObjectKey::new(namespace, &*key.name))
 }
 
-/// Being deleted, and held by one of the collector's own finalizers.
+/// Whether an object is terminating and held by one of the collector's finalizers.
 fn is_waiting(object: &Value) -> bool {
     object::is_deleting(object) && (object::has_finalizer(object, FOREGROUND) || object::has_finalizer(object, ORPHAN))
 }
@@ -91,7 +91,7 @@ fn collect(view: &View, resource: &GroupResource, object: &Object) -> Vec<Action
     if object::is_deleting(object) { Vec::new() } else { collect_dependent(view, resource, object) }
 }
 
-/// Lets go of every dependent, then of the owner.
+/// Removes the owner's references from all dependents, then its `orphan` finalizer.
 fn orphan_dependents(view: &View, resource: &GroupResource, owner: &Object) -> Vec<Action> {
     let uid = object::uid(owner);
     let mut actions: Vec<_> = dependents(view, owner)
@@ -101,7 +101,7 @@ fn orphan_dependents(view: &View, resource: &GroupResource, owner: &Object) -> V
     actions
 }
 
-/// The owner goes once nothing is left that blocks it. The dependents are looked at by themselves.
+/// Removes the owner's finalizer once no dependent blocks it. Dependents are reconciled separately.
 fn finish_foreground(view: &View, resource: &GroupResource, owner: &Object) -> Vec<Action> {
     let uid = object::uid(owner);
     let blocks = |dependent: &Object| {
@@ -115,7 +115,7 @@ fn finish_foreground(view: &View, resource: &GroupResource, owner: &Object) -> V
     vec![Action::update(resource.clone(), object::without_finalizer(owner, FOREGROUND))]
 }
 
-/// How an owner stands, seen from a dependent.
+/// The state of a dependent's owner.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Owner {
     Present,
@@ -148,7 +148,7 @@ fn collect_dependent(view: &View, resource: &GroupResource, dependent: &Object) 
 
 fn state(view: &View, dependent: &Value, reference: &Value) -> Owner {
     let Some(kind) = catalog::kind(view, str_at(reference, "/apiVersion"), str_at(reference, "/kind")) else {
-        // Of a kind that nobody knows, nobody can say that it is gone.
+        // An owner of an unknown kind cannot be shown to be absent.
         return Owner::Present;
     };
     let namespace = if kind.namespaced { object::namespace(dependent) } else { "" };
@@ -169,7 +169,7 @@ fn dependents<'a>(view: &'a View, owner: &Value) -> impl Iterator<Item = (GroupR
     objects.filter(move |(_, o)| object::owner_references(o).iter().any(|r| str_at(r, "/uid") == uid))
 }
 
-/// The owners of an object that are there.
+/// An object's existing owners.
 fn owners<'a>(view: &'a View, object: &Value) -> impl Iterator<Item = (GroupResource, &'a Object)> {
     object::owner_references(object).iter().filter_map(move |reference| {
         let kind = catalog::kind(view, str_at(reference, "/apiVersion"), str_at(reference, "/kind"))?;

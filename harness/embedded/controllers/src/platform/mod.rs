@@ -1,13 +1,14 @@
 //! Controllers for everything that is not a workload.
 //!
-//! - [`config`]: what they are told about the cluster; [`catalog`]: the kinds of objects there are
-//! - [`namespace_defaults`]: what every namespace has from the start
-//! - [`autoscalers`]: as many replicas as the load asks for; [`disruption`]: how many pods may be evicted
-//! - [`endpoints`]: which pods stand behind a Service
-//! - [`nodes`]: lost nodes and taints; [`zones`]: how many may be lost before that means something else; [`evictions`]: who must leave a tainted node; [`pod_gc`]: who nobody else ends
-//! - [`quota`]: what is used of ResourceQuotas
-//! - [`volumes`]: claims and what serves them
-//! - [`garbage`]: what is owned goes with its owners; [`namespaces`]: the end of a namespace
+//! - [`config`]: cluster settings; [`catalog`]: the known object kinds
+//! - [`namespace_defaults`]: each namespace's default ServiceAccount and CA ConfigMap
+//! - [`autoscalers`]: HorizontalPodAutoscalers; [`disruption`]: PodDisruptionBudgets
+//! - [`endpoints`]: EndpointSlices and Endpoints
+//! - [`nodes`]: node lifecycle and taints; [`zones`]: eviction limits when many nodes are unready
+//! - [`evictions`]: taint-based eviction; [`pod_gc`]: pod garbage collection
+//! - [`quota`]: ResourceQuota usage
+//! - [`volumes`]: binding and provisioning of volumes
+//! - [`garbage`]: garbage collection by owner reference; [`namespaces`]: namespace deletion
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -33,7 +34,7 @@ pub mod zones;
 
 pub use config::Config;
 
-/// All of them, ready to run.
+/// All platform controllers, ready to run.
 pub fn controllers(config: &Config) -> Vec<Box<dyn Controller>> {
     vec![
         Box::new(namespace_defaults::NamespaceDefaults { certificate: config.ca_certificate.clone() }),
@@ -61,7 +62,7 @@ pub fn controllers(config: &Config) -> Vec<Box<dyn Controller>> {
     ]
 }
 
-/// The pod with the condition that says why it is about to be disrupted: a reason and a message.
+/// The pod with a `DisruptionTarget` condition that has this reason and message.
 fn disruption_target(pod: &Value, (reason, message): (&str, &str)) -> Value {
     let mut pod = pod.clone();
     let condition = json!({"type": "DisruptionTarget", "observedGeneration": object::generation(&pod), "status": "True",

@@ -1,4 +1,4 @@
-//! What every namespace has from the start: the `default` ServiceAccount and the certificate of the API server.
+//! Creates each namespace's `default` ServiceAccount and `kube-root-ca.crt` ConfigMap.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object::{self, str_at};
@@ -14,7 +14,7 @@ const DESCRIPTION: &str = "Contains a CA bundle that can be used to verify the k
                            endpoints such as the internal service IP or kubernetes.default.svc. No other usage is \
                            guaranteed across distributions of Kubernetes clusters.";
 
-/// Makes them, and makes them again when they are deleted or changed.
+/// Creates a namespace's default objects, and restores them when they are deleted or changed.
 pub struct NamespaceDefaults {
     /// The authority's certificate in PEM.
     pub certificate: String,
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_namespace_on_its_way_out_gets_nothing() {
+    fn a_terminating_namespace_gets_nothing() {
         assert!(actions(vec![namespace("Terminating")]).is_empty());
     }
 }

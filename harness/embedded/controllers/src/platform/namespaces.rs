@@ -1,4 +1,4 @@
-//! The end of a namespace: its content goes first, pods before everything else, and then the namespace itself.
+//! Namespace deletion: deletes the pods, then all other content, then the namespace itself.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -65,14 +65,14 @@ fn empty(view: &View, namespace: &Object) -> Vec<Action> {
     if left.is_empty() {
         return finish(namespace);
     }
-    // Whatever pods need while they end stays until they have.
+    // Delete pods first: they may need the other objects while they terminate.
     let pods_left = left.iter().any(|(resource, _)| *resource == PODS);
     let now =
         left.iter().filter(|(resource, object)| !object::is_deleting(object) && (!pods_left || *resource == PODS));
     let mut actions: Vec<Action> = now.map(|(resource, object)| delete(resource, object)).collect();
     if actions.is_empty() {
-        // All that can be done is done: say what is awaited.
-        actions.extend(tell(namespace, &left));
+        // Nothing more to delete: report what remains.
+        actions.extend(report_remaining(namespace, &left));
     }
     actions
 }
@@ -92,7 +92,7 @@ fn delete(resource: &GroupResource, object: &Object) -> Action {
     Action::Delete { resource: resource.clone(), object: object.clone(), options, report: None }
 }
 
-/// Gives up the namespace's finalizer; the API server removes what has none left.
+/// Removes the `kubernetes` finalizer; the API server removes a namespace that has none left.
 fn finish(namespace: &Object) -> Vec<Action> {
     let mut changed = Value::clone(namespace);
     if let Some(Value::Array(finalizers)) = changed.pointer_mut("/spec/finalizers") {
@@ -105,8 +105,8 @@ fn finish(namespace: &Object) -> Vec<Action> {
     if held { Vec::new() } else { vec![Action::delete(NAMESPACES, namespace)] }
 }
 
-/// The conditions that say what keeps the namespace.
-fn tell(namespace: &Object, left: &[(GroupResource, &Object)]) -> Option<Action> {
+/// Writes the conditions that report what blocks the namespace's deletion.
+fn report_remaining(namespace: &Object, left: &[(GroupResource, &Object)]) -> Option<Action> {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     let mut held: BTreeMap<&str, usize> = BTreeMap::new();
     for (resource, object) in left {
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_go_before_what_they_may_need() {
+    fn pods_are_deleted_first() {
         let config = (CONFIG_MAPS, object("c", None));
         let deleted =
             |actions: &[Action]| -> Vec<GroupResource> { actions.iter().map(|a| a.target().unwrap().1).collect() };
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_is_told() {
+    fn remaining_content_is_reported_in_conditions() {
         let actions =
             actions(vec![namespace(json!(["kubernetes"])), (CONFIG_MAPS, object("held", Some("example.com/hold")))]);
         let [Action::Write { object, subresource: "status", .. }] = &actions[..] else { panic!("{actions:?}") };

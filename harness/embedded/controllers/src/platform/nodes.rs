@@ -1,8 +1,9 @@
-//! Nodes: what they get when they appear, who counts as lost, and the taints that follow from their condition.
+//! The node lifecycle controller: initializes new nodes, detects unreachable ones, and sets taints from node
+//! conditions.
 //!
 //! Rules: kubernetes.io/docs/concepts/architecture/nodes and
 //! kubernetes.io/docs/reference/labels-annotations-taints. A node with an unready condition takes no new pods at once;
-//! pods are driven out as [`zones`] allows.
+//! its pods are evicted as [`zones`] allows.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -28,19 +29,19 @@ const TAINTS: [(&str, &str, &str); 6] = [
     ("NetworkUnavailable", "True", "node.kubernetes.io/network-unavailable"),
 ];
 const UNSCHEDULABLE: &str = "node.kubernetes.io/unschedulable";
-/// Conditions that only a node that reports can know about.
+/// Conditions that the kubelet reports.
 const REPORTED: [&str; 4] = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
 
 pub struct NodeLifecycle {
     /// How long a node may be silent before it counts as lost.
     pub grace: Duration,
-    /// When this controller began to listen: silence before is none of the nodes'.
+    /// When this controller started. Earlier missed heartbeats do not count against nodes.
     pub since: DateTime<Utc>,
-    /// The first two numbers of the network that nodes get their pod addresses from.
+    /// The first two octets of the network that pod CIDRs are allocated from.
     pub pod_network: [u8; 2],
-    /// Nodes whose appearance was announced.
+    /// Nodes for which a `RegisteredNode` event was emitted.
     pub registered: BTreeSet<String>,
-    /// The node that pods were last driven out of, and when that began.
+    /// The node that pods were last evicted from, and when that began.
     pub evicted: Option<(String, DateTime<Utc>)>,
 }
 
@@ -56,7 +57,7 @@ impl Controller for NodeLifecycle {
     fn keys(&self, view: &View, change: &Change) -> Vec<ObjectKey> {
         if change.resource == NODES {
             let condition = |node: &Option<Object>| node.as_ref().map(|node| ready(node).to_owned());
-            // How many nodes are well decides what becomes of the others.
+            // The number of ready nodes affects eviction on all of them.
             return match condition(&change.before) == condition(&change.after) {
                 true => vec![change.key()],
                 false => view.all(&NODES).map(|node| ObjectKey::of(node)).chain([change.key()]).collect(),
@@ -107,14 +108,14 @@ impl Controller for NodeLifecycle {
     }
 }
 
-/// What becomes of the taint that drives pods out of a node.
+/// How a node's `NoExecute` taint is handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Evicting {
-    /// It follows the node's condition.
+    /// The taint follows the node's condition.
     Yes,
-    /// It is not set now, but stays where it is.
+    /// The taint is not added now, but an existing one stays.
     NotYet,
-    /// It goes: with every node lost, the trouble is not the nodes'.
+    /// The taint is removed: if every node is unready, the cause is not the nodes.
     No,
 }
 
@@ -132,7 +133,7 @@ fn last_heard(view: &View, node: &Value) -> DateTime<Utc> {
     times.max().unwrap_or(DateTime::<Utc>::MIN_UTC)
 }
 
-/// The status of a node that is not heard of any more; `None` when it says so already.
+/// The `Unknown` status for a node that stopped reporting; `None` if it has that status already.
 fn lost_status(node: &Value, now: DateTime<Utc>) -> Option<Value> {
     let mut status = node["status"].clone();
     let conditions = object::map_at_mut(&mut status, &[]).entry("conditions").or_insert_with(|| json!([]));
@@ -160,7 +161,7 @@ fn lost_status(node: &Value, now: DateTime<Utc>) -> Option<Value> {
     changed.then_some(status)
 }
 
-/// Pods of a node that is not ready are not ready either, whatever they said last.
+/// Marks the pods of an unready node as not ready, regardless of their last reported status.
 fn mark_pods(view: &View, node: &str) -> Vec<Action> {
     let here = view.all(&PODS).filter(|pod| str_at(pod, "/spec/nodeName") == node && object::pod_is_ready(pod));
     let mark = |pod: &Object| {
@@ -177,15 +178,15 @@ fn mark_pods(view: &View, node: &str) -> Vec<Action> {
 }
 
 impl NodeLifecycle {
-    /// Whether pods may be driven out of a node that is not ready: not where too many are not, and not from several
-    /// nodes at a time.
+    /// Whether pods may be evicted from an unready node: not if too many nodes are unready, and not from several nodes
+    /// at a time.
     fn may_evict(&mut self, view: &View, node: &Object, now: DateTime<Utc>, plan: &mut Plan) -> Evicting {
         let states = view.all(&NODES).map(|node| (zones::zone(node), ready(node) == "True"));
         match zones::disruption(states, zones::zone(node)) {
             _ if matches!(ready(node), "" | "True") => return Evicting::Yes,
             Disruption::Everywhere => return Evicting::No,
             Disruption::Partial => return Evicting::NotYet,
-            // Where it has begun it goes on.
+            // An eviction that has started continues.
             Disruption::None if is_evicted(node) => return Evicting::Yes,
             Disruption::None => {}
         }
@@ -203,7 +204,7 @@ impl NodeLifecycle {
         }
     }
 
-    /// The node with the taints of its condition, a network for its pods, and what else every node has.
+    /// The node with its condition taints, pod CIDR and TTL annotation; `None` if nothing changes.
     fn completed(&self, view: &View, node: &Object, evicting: Evicting, now: DateTime<Utc>) -> Option<Value> {
         let mut changed = Value::clone(node);
         if object::annotation(node, TTL).is_none() {
@@ -232,14 +233,14 @@ impl NodeLifecycle {
     }
 }
 
-/// Whether a node has a taint that drives pods out because the node is not ready.
+/// Whether a node has a `not-ready` or `unreachable` taint with effect `NoExecute`.
 fn is_evicted(node: &Value) -> bool {
     let keys = TAINTS.iter().filter(|(condition, ..)| *condition == "Ready").map(|(_, _, key)| *key);
     let executes = |taint: &Value| str_at(taint, "/effect") == "NoExecute";
     list_at(node, "/spec/taints").iter().any(|t| executes(t) && keys.clone().any(|key| str_at(t, "/key") == key))
 }
 
-/// The taints that somebody else set, and those that follow from the node's condition.
+/// The taints that this controller does not manage, and those that follow from the node's conditions.
 fn taints(node: &Value, evicting: Evicting, now: DateTime<Utc>) -> Vec<Value> {
     let current = list_at(node, "/spec/taints");
     let mut wanted: Vec<(&str, &str)> = Vec::new();
@@ -262,13 +263,14 @@ fn taints(node: &Value, evicting: Evicting, now: DateTime<Utc>) -> Vec<Value> {
     }
     let is =
         |taint: &Value, key: &str, effect: &str| str_at(taint, "/key") == key && str_at(taint, "/effect") == effect;
-    let ours = |taint: &Value| {
+    let is_managed = |taint: &Value| {
         let effects: &[&str] =
             if str_at(taint, "/key") == UNSCHEDULABLE { &["NoSchedule"] } else { &["NoSchedule", "NoExecute"] };
         let keys = TAINTS.iter().map(|(_, _, key)| *key).chain([UNSCHEDULABLE]);
         keys.clone().any(|key| str_at(taint, "/key") == key) && effects.contains(&str_at(taint, "/effect"))
     };
-    let kept = current.iter().filter(|taint| !ours(taint) || wanted.iter().any(|(key, effect)| is(taint, key, effect)));
+    let kept =
+        current.iter().filter(|taint| !is_managed(taint) || wanted.iter().any(|(key, effect)| is(taint, key, effect)));
     let mut taints: Vec<Value> = kept.cloned().collect();
     for (key, effect) in wanted {
         if !taints.iter().any(|taint| is(taint, key, effect)) {

@@ -1,5 +1,5 @@
-//! Pods that nobody will end: of nodes that are gone or out of service, terminating without ever having had a node, or
-//! ended in excess.
+//! Pod garbage collector. Deletes pods of deleted or out-of-service nodes, terminating pods that were never scheduled,
+//! and terminated pods beyond a limit.
 //!
 //! Rules: k8s.io/kubernetes/pkg/controller/podgc and kubernetes.io/docs/concepts/cluster-administration/node-shutdown.
 
@@ -17,11 +17,11 @@ use crate::runtime::{Action, Change, Controller, Plan, View};
 /// How long a node is given to come back (`quarantineTime`, pkg/controller/podgc).
 pub const QUARANTINE: Duration = Duration::from_secs(40);
 
-/// Says of a node that it will not come back with what ran on it: pods that are to end there have ended.
+/// Taint for a node that is shut down for good: its terminating pods count as terminated.
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 
-/// More ended pods than this are not kept.
-const ENDED_LIMIT: usize = 12_500;
+/// The maximum number of terminated pods to keep.
+const TERMINATED_POD_LIMIT: usize = 12_500;
 
 pub struct PodCollector {
     /// How long a node must have been gone.
@@ -77,7 +77,7 @@ impl Controller for PodCollector {
     }
 }
 
-/// Whether somebody has declared a node out of service, and it is not ready indeed.
+/// Whether a node has the out-of-service taint and is not ready.
 fn is_out_of_service(node: Option<&Object>) -> bool {
     node.is_some_and(|node| {
         let declared =
@@ -97,10 +97,10 @@ fn collected(pod: &Object, why: &str) -> Vec<Action> {
     actions
 }
 
-/// The oldest ended pods beyond the limit.
+/// Deletes the oldest terminated pods beyond the limit.
 fn excess(view: &View) -> Vec<Action> {
     let mut ended: Vec<&Object> = view.all(&PODS).filter(|pod| object::pod_is_terminal(pod)).collect();
-    let surplus = ended.len().saturating_sub(ENDED_LIMIT);
+    let surplus = ended.len().saturating_sub(TERMINATED_POD_LIMIT);
     if surplus == 0 {
         return Vec::new();
     }
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_of_a_node_that_stays_away_fail_and_go() {
+    fn pods_of_a_missing_node_are_failed_and_deleted() {
         let view = View::of([pod(json!({"nodeName": "gone"}))]);
         let (mut collector, now) = (collector(), Utc::now());
         assert_eq!(collector.plan(&view, &key(), now).recheck, Some(Duration::from_secs(40)));
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn declaring_a_node_out_of_service_brings_up_its_pods() {
+    fn declaring_a_node_out_of_service_enqueues_its_pods() {
         let node = |taints: Value| Some(Object::new(json!({"metadata": {"name": "n"}, "spec": {"taints": taints}})));
         let view = View::of([pod(json!({"nodeName": "n"}))]);
         let declared = || node(json!([{"key": OUT_OF_SERVICE, "effect": "NoExecute"}]));

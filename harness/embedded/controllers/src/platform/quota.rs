@@ -1,4 +1,5 @@
-//! ResourceQuotas: what is used, counted afresh. Admission charges what is made; this gives back what is gone.
+//! ResourceQuota controller: recomputes usage. Admission charges for created objects; this releases the usage of
+//! deleted ones.
 
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use crate::runtime::{Action, Change, Controller, Plan, View};
 /// (`--resource-quota-sync-period` of kube-controller-manager).
 const RESYNC: Duration = Duration::from_secs(300);
 
-/// Keeps `status.used` right.
+/// Keeps `status.used` up to date.
 pub struct Quotas;
 
 impl Controller for Quotas {
@@ -38,7 +39,7 @@ impl Controller for Quotas {
         if change.resource == RESOURCE_QUOTAS {
             return vec![change.key()];
         }
-        // Objects count by being there; pods also until they end.
+        // Objects count while they exist; pods only until they terminate.
         let changed_weight = match (&change.before, &change.after) {
             (Some(before), Some(after)) => {
                 let ending = |pod: &Object| (object::pod_is_terminal(pod), object::is_deleting(pod));

@@ -23,9 +23,9 @@ use crate::runtime::{Change, Controller, Plan, View};
 
 /// The provisioner of classes whose volumes can be used on every node, as network storage can.
 pub const PROVISIONER: &str = "gauntlet.dev/host-path";
-/// The provisioner of classes whose volumes stay on the node they were made for.
+/// The provisioner of classes whose volumes stay on the node they were provisioned for.
 pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
-/// On volumes: who made them.
+/// Annotation that names a volume's provisioner.
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 
 /// The storage class that claims get when they name none.
@@ -35,9 +35,9 @@ pub fn default_storage_class() -> Value {
         "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer"})
 }
 
-/// Binds claims to volumes, makes volumes, and reclaims them. Keys without a namespace are volumes, others claims.
+/// Binds claims to volumes, and provisions and reclaims volumes. Keys without a namespace are volumes, others claims.
 pub struct VolumeBinder {
-    /// Where the data of the volumes it makes lives.
+    /// The parent directory of provisioned volumes.
     pub root: PathBuf,
 }
 
@@ -84,7 +84,7 @@ impl Controller for VolumeBinder {
     }
 }
 
-/// Claims that still look for a volume, the oldest first.
+/// Unbound claims, oldest first.
 fn unbound_claims(view: &View, wanted: impl Fn(&Object) -> bool) -> impl Iterator<Item = ObjectKey> {
     let waiting = |claim: &&Object| str_at(claim, "/spec/volumeName").is_empty() && !object::is_deleting(claim);
     let mut claims: Vec<&Object> =

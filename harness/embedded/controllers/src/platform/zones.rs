@@ -1,4 +1,4 @@
-//! How many nodes of a zone are lost, and what follows for evictions: when most are, the trouble is likely not theirs.
+//! Zone health and its effect on evictions: when most nodes of a zone are not ready, the cause is likely not the nodes.
 //!
 //! Rules: kubernetes.io/docs/concepts/architecture/nodes, "Rate limits on eviction", with the defaults of
 //! kube-controller-manager for small clusters: evictions stop in a zone of which most nodes are lost.
@@ -14,15 +14,15 @@ pub const BETWEEN_EVICTIONS: Duration = Duration::from_secs(10);
 /// `--unhealthy-zone-threshold`, in percent.
 const THRESHOLD: usize = 55;
 
-/// Fewer lost nodes than this are no disruption of a zone, whatever their share.
+/// With fewer unready nodes than this, a zone is not disrupted, whatever their share.
 const AT_LEAST: usize = 3;
 
-/// What the loss of nodes amounts to, for the pods of one of them.
+/// The disruption state of a node's zone, which decides whether the node's pods are evicted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disruption {
     /// Single nodes are lost.
     None,
-    /// Most nodes of the zone are lost, and some are well.
+    /// Most nodes of the zone are lost, and some are ready.
     Partial,
     /// Every node of every zone is lost.
     Everywhere,
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn single_nodes_most_of_a_zone_and_everything_are_told_apart() {
+    fn disruption_depends_on_the_share_of_unready_nodes() {
         for (nodes, expected) in [
             ("a+ a+ a+ a-", Disruption::None),
             ("a+ a+ a- a-", Disruption::None),

@@ -8,16 +8,17 @@ use serde_json::Value;
 use super::plan::Action;
 use super::view::View;
 
-/// What an owner controls, and what to write so that it controls what it should.
+/// The objects that an owner controls, and the writes that adopt or release others.
 #[derive(Debug)]
 pub struct Claim {
     /// Controlled now and matched by the selector, in order of name.
     pub owned: Vec<Object>,
-    /// Adoptions and releases. Their effects bring the owner's key up again.
+    /// Adoptions and releases. They cause the owner's key to be requeued.
     pub actions: Vec<Action>,
 }
 
-/// Looks at everything `owner` controls or could. `may_adopt` narrows adoption further (StatefulSets look at names).
+/// Examines every object that `owner` controls or could adopt. `may_adopt` restricts adoption (StatefulSets check
+/// names).
 pub fn claim(view: &View, owner: &Value, resource: &GroupResource, may_adopt: impl Fn(&Value) -> bool) -> Claim {
     let Some(selector) = selector_of(owner) else {
         return Claim { owned: Vec::new(), actions: Vec::new() };
@@ -42,7 +43,7 @@ pub fn claim(view: &View, owner: &Value, resource: &GroupResource, may_adopt: im
     claim
 }
 
-/// What tells an owner's objects. That of a ReplicationController is a plain map, or the labels of its template.
+/// An owner's label selector. That of a ReplicationController is a plain map, or the labels of its template.
 pub fn selector_of(owner: &Value) -> Option<LabelSelector> {
     let (selector, labels) = (owner.pointer("/spec/selector"), owner.pointer("/spec/template/metadata/labels"));
     if owner["kind"] != "ReplicationController" {
@@ -119,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn an_owner_that_is_going_away_changes_nothing() {
+    fn a_terminating_owner_neither_adopts_nor_releases() {
         let mut leaving = owner();
         leaving["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z".into();
         let view = View::of([pod("a", "web", true), pod("b", "other", true), pod("c", "web", false)]);

@@ -1,4 +1,4 @@
-//! What a controller has to say for itself.
+//! The trait that every controller implements.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::{GroupResource, ObjectKey};
@@ -14,18 +14,19 @@ pub trait Controller: Send + 'static {
     /// The resources its [`View`] holds.
     fn watches(&self) -> Vec<GroupResource>;
 
-    /// More resources to watch, known only once the view says so: custom ones.
+    /// Additional resources to watch that are discovered from the view: custom resources.
     fn discovered(&self, _view: &View) -> Vec<GroupResource> {
         Vec::new()
     }
 
-    /// The keys to look at after this change. `view` already has it. At the start every object counts as changed.
+    /// The keys to reconcile after this change, which `view` already includes. At startup every object counts as
+    /// changed.
     fn keys(&self, view: &View, change: &Change) -> Vec<ObjectKey>;
 
-    /// What to do about this key. It may be gone: keys outlive their objects.
+    /// Plans the actions for this key. Its object may already be deleted.
     fn plan(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>) -> Plan;
 
-    /// What remains to be written once the plan was carried out, usually the status; `view` shows its effects.
+    /// Plans the writes that follow the executed plan, usually the status; `view` includes the plan's effects.
     fn settle(&mut self, _view: &View, _key: &ObjectKey, _now: DateTime<Utc>, _outcome: &Outcome) -> Plan {
         Plan::default()
     }

@@ -1,4 +1,4 @@
-//! Carries out plans through the API.
+//! Executes plans through the API.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -24,14 +24,14 @@ impl Executor {
         Self { api, actor: Actor::system(component), recorder }
     }
 
-    /// Does one action after the other up to the first that fails.
+    /// Runs the actions in order and stops at the first failure.
     pub fn run(&self, actions: Vec<Action>) -> Outcome {
         let mut outcome = Outcome::default();
         for action in actions {
             let target = action.target();
             if let (Err(status), Some((verb, resource))) = (self.act(action, &mut outcome.created), target) {
-                // What cannot be made in a namespace that is going away need not be made any more.
-                if !(verb == Verb::Create && namespace_is_going_away(&status)) {
+                // A create that fails because the namespace is terminating is not an error.
+                if !(verb == Verb::Create && namespace_is_terminating(&status)) {
                     outcome.failure = Some(Failure { verb, resource, status });
                 }
                 break;
@@ -104,7 +104,7 @@ impl Executor {
         let Some(Report { about, done, failed }) = report else { return };
         let ((reason, message), kind, error) = match result {
             Ok(()) => (done, "Normal", ""),
-            Err(status) if status.is_conflict() || namespace_is_going_away(status) => return,
+            Err(status) if status.is_conflict() || namespace_is_terminating(status) => return,
             Err(status) => (failed, "Warning", status.message.as_str()),
         };
         if !reason.is_empty() {
@@ -118,7 +118,7 @@ fn directory(verb: &str, path: &Path, work: impl Fn(&Path) -> std::io::Result<()
     work(path).map_err(|error| Status::internal(format!("cannot {verb} the directory {}: {error}", path.display())))
 }
 
-fn namespace_is_going_away(status: &Status) -> bool {
+fn namespace_is_terminating(status: &Status) -> bool {
     let causes = object::list_at(&status.details, "/causes");
     let namespace_missing = status.is_not_found() && object::str_at(&status.details, "/kind") == "namespaces";
     namespace_missing || causes.iter().any(|cause| object::str_at(cause, "/reason") == "NamespaceTerminating")

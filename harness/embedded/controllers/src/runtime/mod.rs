@@ -3,10 +3,10 @@
 //! A [`Controller`] says which objects it watches, which keys a change concerns, and, purely, what is to be done about
 //! a key ([`Plan`]). The rest is here, once:
 //!
-//! - [`view`], [`informer`]: what the controller knows of the cluster, brought up to date before every look at a key
-//! - [`queue`]: which keys to look at, and when
-//! - [`plan`]: what controllers want done, as data
-//! - [`executor`]: does it
+//! - [`view`], [`informer`]: the controller's cache of the cluster, updated before every reconcile
+//! - [`queue`]: which keys to reconcile, and when
+//! - [`plan`]: the actions of controllers, as data
+//! - [`executor`]: executes plans
 //! - [`claim`]: adoption and release of objects by their owners
 //! - [`worker`]: the loop of one controller
 //!

@@ -1,4 +1,4 @@
-//! What controllers want done, as data.
+//! The actions of controllers, as data.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use embedded_apimachinery::resource::PERSISTENT_VOLUMES;
 use embedded_apimachinery::{DeleteOptions, GroupResource, Object, Status};
 use serde_json::Value;
 
-/// Actions in order, and when to look again if nothing changes until then.
+/// Actions in order, and when to requeue the key if nothing changes until then.
 #[derive(Debug, Default)]
 pub struct Plan {
     pub actions: Vec<Action>,
@@ -23,7 +23,7 @@ impl Plan {
         self.actions.push(action);
     }
 
-    /// Look again after `delay` at the latest. The earliest of several wishes counts.
+    /// Requeues the key after `delay` at the latest. The shortest of several delays applies.
     pub fn recheck_after(&mut self, delay: Duration) {
         self.recheck = Some(self.recheck.map_or(delay, |earlier| earlier.min(delay)));
     }
@@ -40,11 +40,11 @@ pub enum Action {
     Write { resource: GroupResource, object: Value, subresource: &'static str },
     /// Replaces the status of an object that is still the one seen (by uid). For statuses that the controller owns.
     SetStatus { resource: GroupResource, object: Object, status: Value },
-    /// Deletes an object that is still the one seen (by uid). One that is gone already is no failure.
+    /// Deletes an object that is still the one seen (by uid). Succeeds if it is already deleted.
     Delete { resource: GroupResource, object: Object, options: DeleteOptions, report: Option<Report> },
-    /// Makes a directory of the host, and those above it, that every user may write to. It may be there already.
+    /// Creates a world-writable host directory, and its parents. Succeeds if it exists.
     MakeDirectory { path: PathBuf },
-    /// Removes a directory of the host with all that is in it. One that is gone already is no failure.
+    /// Removes a host directory recursively. Succeeds if it does not exist.
     RemoveDirectory { path: PathBuf },
     /// `kind` is `Normal` or `Warning`.
     Event { about: Object, kind: &'static str, reason: &'static str, message: String },
@@ -68,7 +68,7 @@ impl Action {
         Self::SetStatus { resource, object: object.clone(), status }
     }
 
-    /// With the object's own grace period, in the background.
+    /// Deletes with the object's own grace period and background propagation.
     pub fn delete(resource: GroupResource, object: &Object) -> Self {
         Self::Delete { resource, object: object.clone(), options: DeleteOptions::of(object), report: None }
     }
@@ -81,7 +81,7 @@ impl Action {
         Self::Event { about: about.clone(), kind: "Warning", reason, message: message.into() }
     }
 
-    /// What this does to which resource. Events are no writes.
+    /// The verb and resource of this action. `None` for Events.
     pub fn target(&self) -> Option<(Verb, GroupResource)> {
         match self {
             Self::Create { resource, .. } => Some((Verb::Create, resource.clone())),
@@ -95,7 +95,7 @@ impl Action {
         }
     }
 
-    /// Announce the outcome of this write in Events. Events and status writes announce nothing.
+    /// Records the outcome of this write in Events. Has no effect on Events and status writes.
     pub fn reported(mut self, new: Report) -> Self {
         match &mut self {
             Self::Create { report, .. } | Self::Update { report, .. } | Self::Delete { report, .. } => {
@@ -111,8 +111,8 @@ impl Action {
     }
 }
 
-/// Events about how a write went. In messages `{name}` stands for the name of the object written, `{error}` for the
-/// error's text; an empty reason announces nothing.
+/// The Events to record for a write. In messages `{name}` stands for the name of the object written, `{error}` for the
+/// error message; an empty reason records no Event.
 #[derive(Clone, Debug)]
 pub struct Report {
     pub about: Object,
@@ -120,7 +120,7 @@ pub struct Report {
     pub failed: (&'static str, String),
 }
 
-/// How the actions of a plan went. The first failure ends a plan.
+/// The result of executing a plan. Execution stops at the first failure.
 #[derive(Debug, Default)]
 pub struct Outcome {
     pub failure: Option<Failure>,

@@ -1,7 +1,7 @@
-//! Which keys to look at, and when.
+//! The work queue: which keys to reconcile, and when.
 //!
-//! Pure: the time is an argument. A key waits at most once in line and at most once for a moment to come; it belongs
-//! to one worker, so nothing can be added while it is being looked at, and no wake-up is lost.
+//! Pure: the time is an argument. A key is queued at most once and has at most one timer. The queue belongs to one
+//! worker, so nothing can be added during a reconcile, and no wake-up is lost.
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::time::{Duration, Instant};
@@ -10,14 +10,14 @@ use embedded_apimachinery::ObjectKey;
 
 /// First wait after a failure; doubles with each failure in a row.
 const FIRST_BACKOFF: Duration = Duration::from_millis(5);
-/// Kubernetes waits up to 1000 s. Clusters that live for minutes must not sit out that long after a cause is gone.
+/// Kubernetes waits up to 1000 s, which is too long for clusters that live for minutes.
 const LONGEST_BACKOFF: Duration = Duration::from_secs(30);
-/// A look that took this long, or less, costs no rest.
+/// A reconcile that takes at most this long causes no cooldown.
 const CHEAP: Duration = Duration::from_millis(1);
-/// A key rests this many times as long as its last look took: keys with many objects are looked at once per burst of
-/// changes instead of once per change.
+/// A key's cooldown as a multiple of the duration of its last reconcile: keys with many objects are reconciled once per
+/// burst of changes instead of once per change.
 const REST_FACTOR: u32 = 4;
-/// However slow the machine is, a change is looked at after this time.
+/// The maximum cooldown, however slow the machine is.
 pub const LONGEST_REST: Duration = Duration::from_millis(500);
 
 #[derive(Default)]
@@ -31,7 +31,7 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// In line for the next look, unless it is already, or as soon as it has rested.
+    /// Enqueues a key unless it is already queued. A key in cooldown is enqueued when the cooldown ends.
     pub fn add(&mut self, key: ObjectKey, now: Instant) {
         match self.rests_until.get(&key) {
             Some(until) if *until > now => self.add_at(key, *until),
@@ -43,7 +43,7 @@ impl Queue {
         }
     }
 
-    /// In line when that time has come; the earlier of two such wishes counts.
+    /// Enqueues a key at the given time; the earlier of two times applies.
     pub fn add_at(&mut self, key: ObjectKey, at: Instant) {
         match self.timer_of.get(&key) {
             Some(earlier) if *earlier <= at => return,
@@ -56,7 +56,7 @@ impl Queue {
         self.timers.insert((at, key));
     }
 
-    /// The next key to look at. Whatever it was waiting for besides is forgotten: the look will say again.
+    /// The next key to reconcile. Cancels its timer: the reconcile sets a new one if needed.
     pub fn pop(&mut self, now: Instant) -> Option<ObjectKey> {
         while let Some((at, key)) = self.timers.first().cloned()
             && at <= now
@@ -76,7 +76,7 @@ impl Queue {
         self.timers.first().map(|(at, _)| *at)
     }
 
-    /// The look at this key failed: again after a wait that grows.
+    /// Requeues a key with exponential backoff after a failed reconcile.
     pub fn failed(&mut self, key: &ObjectKey, now: Instant) {
         let failures = self.failures.entry(key.clone()).or_default();
         let wait = FIRST_BACKOFF.saturating_mul(1 << (*failures).min(20)).min(LONGEST_BACKOFF);
@@ -88,7 +88,7 @@ impl Queue {
         self.failures.remove(key);
     }
 
-    /// Tells how long the look at this key took.
+    /// Records how long the reconcile of this key took.
     pub fn took(&mut self, key: &ObjectKey, duration: Duration, now: Instant) {
         if duration > CHEAP {
             self.rests_until.insert(key.clone(), now + (duration * REST_FACTOR).min(LONGEST_REST));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_waits_in_line_once() {
+    fn a_key_is_queued_once() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.add(key("a"), now);
         queue.add(key("b"), now);
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expensive_key_rests_but_is_not_forgotten() {
+    fn an_expensive_key_is_delayed_but_not_dropped() {
         let (mut queue, now) = (Queue::default(), Instant::now());
         queue.took(&key("a"), ms(10), now);
         queue.add(key("a"), now);

@@ -15,7 +15,7 @@ use super::plan::{Outcome, Plan};
 use super::queue::Queue;
 use super::view::{Change, View};
 
-/// A controller with its view, its queue and its hands. Driven by [`run`], or step by step in tests.
+/// A controller with its view, queue and executor. Driven by [`run`], or step by step in tests.
 pub struct Worker {
     controller: Box<dyn Controller>,
     informer: Informer,
@@ -48,13 +48,13 @@ impl Worker {
         Self { controller, informer, view: View::default(), queue: Queue::default(), executor }
     }
 
-    /// Takes in what has changed and looks at one key. False when there was none to look at.
+    /// Applies pending changes and reconciles one key. Returns false if no key was ready.
     pub fn step(&mut self) -> bool {
         self.catch_up();
         let Some(key) = self.queue.pop(Instant::now()) else { return false };
-        // A mistake in deciding about one object must not end the care for all others.
-        match catch_unwind(AssertUnwindSafe(|| self.look_at(&key))) {
-            Ok(thinking) => self.queue.took(&key, thinking, Instant::now()),
+        // A panic for one object must not stop the reconciliation of the others.
+        match catch_unwind(AssertUnwindSafe(|| self.reconcile(&key))) {
+            Ok(planning_time) => self.queue.took(&key, planning_time, Instant::now()),
             Err(_) => {
                 let component = self.controller.component();
                 tracing::error!(component, namespace = key.namespace, name = key.name, "panicked; will try again");
@@ -64,7 +64,7 @@ impl Worker {
         true
     }
 
-    /// When this worker wants to look at something if nothing changes until then.
+    /// When the next timer of this worker is due.
     pub fn next_due(&self) -> Option<Instant> {
         self.queue.next_due()
     }
@@ -104,11 +104,11 @@ impl Worker {
         }
     }
 
-    /// Plans, acts, settles. Returns how long the planning took.
-    fn look_at(&mut self, key: &ObjectKey) -> Duration {
+    /// Plans, executes and settles one key. Returns how long the planning took.
+    fn reconcile(&mut self, key: &ObjectKey) -> Duration {
         let started = Instant::now();
         let plan = self.controller.plan(&self.view, key, Utc::now());
-        let mut thinking = started.elapsed();
+        let mut planning_time = started.elapsed();
         let acted = !plan.actions.is_empty();
         let outcome = self.carry_out(key, plan);
         if acted {
@@ -116,11 +116,11 @@ impl Worker {
         }
         let started = Instant::now();
         let rest = self.controller.settle(&self.view, key, Utc::now(), &outcome);
-        thinking += started.elapsed();
+        planning_time += started.elapsed();
         let settled = self.carry_out(key, rest);
         match outcome.failure.or(settled.failure) {
             None => self.queue.succeeded(key),
-            // Somebody else wrote in between: look at what they wrote.
+            // A concurrent write: reconcile again with the new version.
             Some(failure) if failure.status.is_conflict() => self.queue.add(key.clone(), Instant::now()),
             Some(failure) => {
                 let component = self.controller.component();
@@ -128,7 +128,7 @@ impl Worker {
                 self.queue.failed(key, Instant::now());
             }
         }
-        thinking
+        planning_time
     }
 
     fn carry_out(&mut self, key: &ObjectKey, plan: Plan) -> Outcome {
@@ -170,7 +170,7 @@ mod tests {
         fn plan(&mut self, view: &View, key: &ObjectKey, _: chrono::DateTime<Utc>) -> Plan {
             let Some(map) = view.get(&CONFIG_MAPS, key).filter(|_| self.failures > 0) else { return Plan::default() };
             self.failures -= 1;
-            assert_ne!(map["data"]["wanted"], "panic", "as told");
+            assert_ne!(map["data"]["wanted"], "panic", "deliberate panic");
             // Creating what exists fails.
             Plan::of(vec![Action::create(CONFIG_MAPS, serde_json::Value::clone(map))])
         }
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_are_told_to_settle_and_tried_again() {
+    fn failures_are_passed_to_settle_and_retried() {
         let mut cluster = Cluster::new(vec![Box::new(Copier { failures: 2 })]);
         cluster.create(&CONFIG_MAPS, config_map("x"));
         cluster.settle();
@@ -218,7 +218,7 @@ mod tests {
         let mut watcher = api.watch(&CONFIG_MAPS, None, revision)?;
         while object::str_at(&watcher.next().await?.object, "/status/wanted") != "x" {}
         shutdown.cancel();
-        task.await.expect("the controller ends in order");
+        task.await.expect("the controller exits cleanly");
         Ok(())
     }
 }

@@ -2,11 +2,10 @@
 
 use serde_json::Value;
 
-/// The letters and digits that make no words (k8s.io/apimachinery/pkg/util/rand).
+/// Letters and digits that cannot spell words (k8s.io/apimachinery/pkg/util/rand).
 const SAFE: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
-/// A hash of a JSON value that does not depend on the order of its keys. `collisions` makes another one of the same
-/// value.
+/// A hash of a JSON value that does not depend on the order of its keys. `collisions` salts the hash.
 pub fn of(value: &Value, collisions: i64) -> String {
     let mut hash = Fnv1a::default();
     feed(value, &mut hash);

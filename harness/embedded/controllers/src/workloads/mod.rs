@@ -1,6 +1,6 @@
 //! Controllers that keep pods running: each a pure decision over a view.
 //!
-//! - [`pods`]: what they all need to know about pods (making them, counting them, choosing which to remove)
+//! - [`pods`]: shared pod helpers (creating, counting, choosing which to delete)
 //! - [`status`]: how statuses are written
 //! - [`hash`]: short hashes for names
 //! - [`revisions`]: the history of templates of StatefulSets and DaemonSets
@@ -19,7 +19,7 @@ pub mod revisions;
 pub mod stateful_set;
 pub mod status;
 
-/// All of them, ready to run.
+/// All workload controllers, ready to run.
 pub fn controllers() -> Vec<Box<dyn Controller>> {
     vec![
         Box::new(replica_set::ReplicaSets::of_replica_sets()),

@@ -1,4 +1,4 @@
-//! What workload controllers need to know about pods: how to make them, count them, and which to remove first.
+//! Pod helpers for workload controllers: creating pods, counting them, and choosing which to delete first.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -12,8 +12,8 @@ use serde_json::{Map, Value, json};
 use crate::runtime::claim::selector_of;
 use crate::runtime::{Action, Change, Report, View};
 
-/// The owners of this kind that a change of a pod concerns: its controller now and before, or for an orphan everyone
-/// who might adopt it.
+/// The owners of this kind that a change of a pod concerns: its current and previous controller, or for an orphan every
+/// owner that might adopt it.
 pub fn keys_of_owners(view: &View, change: &Change, resource: &GroupResource, kind: &str) -> Vec<ObjectKey> {
     let mut keys = change.owners(kind);
     if let Some(orphan) = change.after.as_deref().filter(|o| object::controller_ref(o).is_none()) {
@@ -61,12 +61,12 @@ pub fn delete(owner: &Object, pod: &Object) -> Action {
     })
 }
 
-/// Neither finished nor going away.
+/// Whether a pod is neither finished nor being deleted.
 pub fn is_active(pod: &Value) -> bool {
     !object::pod_is_terminal(pod) && !object::is_deleting(pod)
 }
 
-/// Going away but not finished yet.
+/// Whether a pod is being deleted but not finished yet.
 pub fn is_terminating(pod: &Value) -> bool {
     !object::pod_is_terminal(pod) && object::is_deleting(pod)
 }
@@ -98,8 +98,8 @@ pub fn next_available(pods: &[Object], min_ready: i64, now: DateTime<Utc>) -> Op
     pods.iter().filter_map(|pod| available_in(pod, min_ready, now)).filter(|wait| !wait.is_zero()).min()
 }
 
-/// Orders pods by who is to be removed first (k8s.io/kubernetes/pkg/controller, `ActivePodsWithRanks`). `crowd` says
-/// how many related pods are on the pod's node.
+/// Sort key for the order of deletion (k8s.io/kubernetes/pkg/controller, `ActivePodsWithRanks`). `crowd` is the number
+/// of related pods on the pod's node.
 ///
 /// Kubernetes' own comparison is no total order: of pods of about the same age it looks at the uid before anything
 /// else, unless they are of exactly the same age. Here the uid comes last.
@@ -132,8 +132,8 @@ fn most_restarts(pod: &Value) -> i64 {
     statuses.filter_map(|s| int_at(s, "/restartCount")).max().unwrap_or(0)
 }
 
-/// The age as a power of two of nanoseconds: pods of about the same age are not told apart by it, so that a later
-/// scale-down does not always hit the newest. A time that is not known counts as no age.
+/// The age as a power of two of nanoseconds: pods of about the same age rank equally, so that a later scale-down does
+/// not always hit the newest. An unknown time counts as age zero.
 fn magnitude_of_age(since: Option<DateTime<Utc>>, now: DateTime<Utc>) -> i64 {
     let age = since.and_then(|since| (now - since).num_nanoseconds()).unwrap_or(0);
     if age <= 0 { -1 } else { i64::from(age.ilog2()) }

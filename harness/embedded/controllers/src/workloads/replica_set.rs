@@ -1,4 +1,4 @@
-//! ReplicaSets, and the ReplicationControllers that they took the place of: as many pods of one template as asked for.
+//! ReplicaSets and their predecessors, ReplicationControllers: keep the desired number of pods of one template.
 
 use std::collections::HashMap;
 
@@ -15,7 +15,7 @@ use crate::runtime::claim::claim;
 use crate::runtime::plan::Verb;
 use crate::runtime::{Change, Controller, Outcome, Plan, View};
 
-/// Pods created or deleted in one look, so that a large set does not keep others waiting.
+/// The maximum number of pods created or deleted per reconcile, so that a large set does not starve others.
 const BURST: usize = 64;
 
 pub struct ReplicaSets {
@@ -136,7 +136,7 @@ fn status(set: &Value, owned: &[Object], now: DateTime<Utc>, outcome: &Outcome) 
     status
 }
 
-/// The condition that tells why pods cannot be made or removed. An old one stays as it is.
+/// The condition that reports why pods cannot be created or deleted. An existing one with the same reason is kept.
 fn replica_failure(set: &Value, now: DateTime<Utc>, outcome: &Outcome) -> Option<Value> {
     let failure = outcome.failure.as_ref()?;
     let reason = match failure.verb {
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_that_go_away_are_counted_apart_and_replaced_at_once() {
+    fn terminating_pods_are_counted_separately_and_replaced_at_once() {
         let mut cluster = cluster(1);
         cluster.run();
         let name = cluster.names(&PODS)[0].clone();

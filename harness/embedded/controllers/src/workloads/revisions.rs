@@ -19,7 +19,7 @@ pub struct Revisions {
     pub adoptions: Vec<Action>,
 }
 
-/// A revision as it is or is to be.
+/// An existing or planned revision.
 #[derive(Clone, Debug)]
 pub struct Revision {
     pub name: String,
@@ -112,7 +112,7 @@ fn new_revision(view: &View, owner: &Object, data: Value, next: i64, label: &str
     (Revision { name, hash, template: owner["spec"]["template"].clone() }, object)
 }
 
-/// Whether a revision's name is that of the pod's label, for owners that label pods with names.
+/// The pod's `controller-revision-hash` label.
 pub fn label_of(pod: &Value) -> &str {
     str_at(pod, "/metadata/labels/controller-revision-hash")
 }

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::runtime::Action;
 
-/// The write of a status, if it says anything new.
+/// The write of a status, if it changed.
 pub fn set_status(resource: GroupResource, object: &Object, status: Value) -> Option<Action> {
     (object.get("status") != Some(&status)).then(|| Action::set_status(resource, object, status))
 }

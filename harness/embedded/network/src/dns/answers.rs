@@ -1,5 +1,5 @@
-//! Answers that are given again until they expire, as CoreDNS does with its plugin `cache`: also that there is no such name. Clients then hear
-//! of a new pod, or of another address, some time after everybody else.
+//! The DNS cache, like CoreDNS's `cache` plugin. It also caches NXDOMAIN. Clients therefore see a new pod or a changed
+//! address with a delay.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -15,18 +15,18 @@ use parking_lot::Mutex;
 
 use super::zone::{self, Answer};
 
-/// As many as CoreDNS keeps.
-const MOST: usize = 9984;
+/// The maximum number of entries, as in CoreDNS.
+const CAPACITY: usize = 9984;
 
-/// How long clients may keep an answer that is not kept here: CoreDNS's default.
+/// The TTL of answers when the cache is disabled: CoreDNS's default.
 const TTL: Duration = Duration::from_secs(5);
 
-/// What DNS answers with.
+/// The caching resolver.
 pub struct Answers {
     api: Arc<dyn Api>,
-    /// How long an answer is given again; zero asks the API each time.
+    /// How long an answer is cached; zero queries the API each time.
     lasts: Duration,
-    /// Hears of pods that are given an answer which is not right any more.
+    /// Records the pods that get a stale answer.
     met: MetDelays,
     kept: Mutex<HashMap<(String, RecordType), Kept>>,
 }
@@ -41,7 +41,7 @@ impl Answers {
         Self { api, lasts, met, kept: Mutex::default() }
     }
 
-    /// The answer to a client at this address, and how long it may keep it.
+    /// The answer to a client at this address, and its TTL.
     pub fn give(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let right = zone::resolve(self.api.as_ref(), name, kind);
         if self.lasts.is_zero() {
@@ -54,18 +54,19 @@ impl Answers {
         (given, self.lasts.saturating_sub(age))
     }
 
-    /// What is answered at this time, and how old that is, where this would be right.
+    /// The answer at this time and its age: the cached one, or else the up-to-date answer `right`, which is then
+    /// cached.
     fn keep(&self, name: &str, kind: RecordType, right: &Answer, now: Instant) -> (Answer, Duration) {
         let (mut kept, key) = (self.kept.lock(), (name.to_owned(), kind));
         let age = |known: &Kept| now.saturating_duration_since(known.since);
         if let Some(known) = kept.get(&key).filter(|known| age(known) < self.lasts) {
             return (known.answer.clone(), age(known));
         }
-        if kept.len() >= MOST {
+        if kept.len() >= CAPACITY {
             kept.retain(|_, known| age(known) < self.lasts);
         }
-        // A client that asks for ever new names does not fill the memory.
-        if kept.len() < MOST {
+        // Bounds memory use when a client queries ever new names.
+        if kept.len() < CAPACITY {
             kept.insert(key, Kept { answer: right.clone(), since: now });
         }
         (right.clone(), Duration::ZERO)
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_hears_late_of_a_service_that_it_asked_for_too_early() {
+    fn a_pod_gets_a_cached_nxdomain_for_a_service_created_later() {
         for (lasts, is_late) in [(Duration::from_secs(30), true), (Duration::ZERO, false)] {
             let (store, answers) = answers(lasts);
             let ask = || answers.give("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
@@ -117,14 +118,14 @@ mod tests {
     }
 
     #[test]
-    fn no_more_answers_are_kept_than_there_is_room_for() {
+    fn the_cache_does_not_exceed_its_capacity() {
         let (_, answers) = answers(Duration::from_secs(30));
         let start = Instant::now();
         let ask =
             |number: usize, now| answers.keep(&format!("{number}.{NAME}"), RecordType::A, &Answer::default(), now);
-        (0..MOST + 5).for_each(|number| drop(ask(number, start)));
-        assert_eq!(answers.kept.lock().len(), MOST);
-        ask(MOST + 5, start + Duration::from_secs(30));
+        (0..CAPACITY + 5).for_each(|number| drop(ask(number, start)));
+        assert_eq!(answers.kept.lock().len(), CAPACITY);
+        ask(CAPACITY + 5, start + Duration::from_secs(30));
         assert_eq!(answers.kept.lock().len(), 1, "others have expired");
     }
 

@@ -1,8 +1,8 @@
 //! DNS of the cluster: the zone `cluster.local` and its reverse names, nothing else.
 //!
-//! - [`zone`]: what a name stands for, decided from the API's objects at the time of the question (pure)
-//! - [`answers`]: what is answered, which may be what a name stood for a moment ago
-//! - [`server`]: the same over UDP and TCP
+//! - [`zone`]: a name's records, computed from the API's objects at the time of the query (pure)
+//! - [`answers`]: the cache, whose answers may be stale
+//! - [`server`]: serves the answers over UDP and TCP
 //!
 //! Names outside the zone do not exist: nothing leaves the machine.
 

@@ -1,4 +1,4 @@
-//! The zone over UDP and TCP.
+//! The DNS server, over UDP and TCP.
 
 use std::io;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use crate::address::CLUSTER_DOMAIN;
 use crate::error::{Doing, Result};
 use crate::netns::NetNs;
 
-/// How long clients may keep it that a name does not exist, in seconds: CoreDNS's default for clusters.
+/// The negative caching TTL, in seconds: CoreDNS's default for clusters.
 const TTL: u32 = 5;
 
 /// Idle TCP connections are closed after this time.
@@ -82,7 +82,7 @@ impl RequestHandler for Handler {
 struct Reply {
     code: ResponseCode,
     answers: Vec<Record>,
-    /// The zone's start of authority, which says how long an absence may be remembered.
+    /// The zone's SOA record, which sets the negative caching TTL.
     authority: Vec<Record>,
     additionals: Vec<Record>,
 }
@@ -104,7 +104,7 @@ impl Handler {
         let client = request.src().ip();
         let (answer, lasts) = self.answers.give(client, name.trim_end_matches('.'), info.query.query_type());
         let ttl = u32::try_from(lasts.as_secs()).unwrap_or(TTL);
-        // The asked name is repeated as it was spelled: some clients check.
+        // The queried name is repeated as it was spelled: some clients check.
         let spelled = |record: &zone::Record| {
             let owner = if record.name == name.trim_end_matches('.') { asked.clone() } else { absolute(&record.name)? };
             Some(Record::from_rdata(owner, ttl, rdata(&record.data)?))
@@ -121,7 +121,7 @@ impl Handler {
     }
 }
 
-/// Starts the addresses at another one for every query, since clients tend to take the first.
+/// Rotates the addresses for every query, since clients tend to take the first.
 fn spread(answers: &mut [Record], query: u16) {
     if !answers.is_empty() && answers.iter().all(|record| matches!(record.data, RData::A(_))) {
         let start = usize::from(query) % answers.len();
@@ -129,12 +129,13 @@ fn spread(answers: &mut [Record], query: u16) {
     }
 }
 
-/// Clients keep it for the shorter of its own time, in seconds, and the one that it names.
+/// The SOA record. Clients cache a negative answer for the shorter of `ttl`, in seconds, and the record's minimum
+/// field.
 fn start_of_authority(ttl: u32) -> Option<Record> {
     Some(Record::from_rdata(absolute(CLUSTER_DOMAIN)?, ttl, rdata(&Data::Soa)?))
 }
 
-/// `None` for what cannot be written in DNS, such as an external name that is too long.
+/// `None` for data that cannot be encoded in DNS, such as an external name that is too long.
 fn rdata(data: &Data) -> Option<RData> {
     Some(match data {
         Data::A(address) => RData::A(A(*address)),

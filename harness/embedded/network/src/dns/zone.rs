@@ -1,4 +1,4 @@
-//! What a name stands for, after the Kubernetes DNS specification 1.1.0 and, where it is silent, CoreDNS.
+//! The records of each name, following the Kubernetes DNS specification 1.1.0 and, where it is silent, CoreDNS.
 //!
 //! | name below `cluster.local` | records |
 //! |---|---|
@@ -7,10 +7,10 @@
 //! | `host.service.ns.svc` | A, SRV of one endpoint; `host` is its hostname, or its address with dashes |
 //! | `1-2-3-4.ns.pod` | A |
 //!
-//! Headless Services have the A records of their ready endpoints, and do not exist while they have none. A name that
-//! exists without records of the wanted type is told apart from one that does not exist.
+//! Headless Services have the A records of their ready endpoints, and do not exist while they have none. A name without
+//! records of the queried type (NODATA) is distinguished from one that does not exist (NXDOMAIN).
 //!
-//! Questions are answered from the API itself, so an answer is never older than the last write.
+//! Queries are answered from the API itself, so an answer is never older than the last write.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -48,23 +48,23 @@ pub struct Record {
     pub data: Data,
 }
 
-/// The answer to a question.
+/// The answer to a query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
     /// False means NXDOMAIN.
     pub exists: bool,
     pub answers: Vec<Record>,
-    /// Addresses of what the answers point to.
+    /// The addresses of the answers' targets.
     pub additionals: Vec<Record>,
 }
 
-/// Answers a question. `name` is absolute, in lower case, without the final dot.
+/// Answers a query. `name` is absolute, in lower case, without the final dot.
 pub fn resolve(api: &dyn Api, name: &str, kind: RecordType) -> Answer {
     let mut answer = Answer::default();
     let mut wanted = name.to_owned();
     for _ in 0..ALIAS_LIMIT {
         let Some(records) = records_at(api, &wanted) else {
-            // The alias exists, even when nobody here knows what it stands for.
+            // The alias exists, even when its target is not in this zone.
             answer.exists |= !answer.answers.is_empty();
             return answer;
         };
@@ -115,7 +115,7 @@ fn addresses_of_targets(api: &dyn Api, answers: &[Record]) -> Vec<Record> {
     targets.into_iter().flat_map(addresses).collect()
 }
 
-/// Everything a name stands for; `None` when it does not exist.
+/// All records of a name; `None` when it does not exist.
 fn records_at(api: &dyn Api, name: &str) -> Option<Vec<Data>> {
     if let Some(reversed) = name.strip_suffix(".in-addr.arpa") {
         return reverse(api, reversed);

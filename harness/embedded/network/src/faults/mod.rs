@@ -1,13 +1,14 @@
-//! Faults of the network between some parties: traffic cut, lossy, late or slow, one way or both ways, with counters.
+//! Network faults between parties: cuts, packet loss, delays and rate limits, one way or both ways, with counters.
 //!
 //! - [`nft`]: the table of a fault (pure)
-//! - [`delay`]: how packets are made late
+//! - [`delay`]: how packets are delayed
 //!
-//! Each fault has a table of its own, so that it comes and goes without touching anything else. Packets are seen where
-//! policies see them, but before connections are told apart: a cut acts on those that stand, too.
+//! Each fault has its own table, so that it is added and removed without touching anything else. Packets are filtered
+//! at the same hooks as for policies, but before connection state is checked: a cut also affects established
+//! connections.
 //!
-//! A node's probes are spared unless the node itself is named: blocks of addresses never mean nodes. Only what passes
-//! between pods can be delayed, and by one fault at a time.
+//! A node's probes are unaffected unless the node itself is named: CIDR blocks never include nodes. Only pod-to-pod
+//! traffic can be delayed, and by one fault at a time.
 
 mod check;
 pub mod delay;
@@ -45,16 +46,16 @@ pub(crate) struct Faults {
 struct State {
     pods: PodAddresses,
     nodes: Nodes,
-    standing: BTreeMap<String, Standing>,
-    /// How many detours there have been: the number of the next one.
+    active: BTreeMap<String, ActiveFault>,
+    /// The number of detours opened so far, from which the next one is numbered.
     detours: u16,
 }
 
-struct Standing {
+struct ActiveFault {
     fault: TrafficFault,
-    /// The addresses that the kernel has.
+    /// The addresses that are loaded into the kernel.
     sides: Sides,
-    /// For a delay.
+    /// Set for a delay.
     detour: Option<Detour>,
 }
 
@@ -65,13 +66,13 @@ pub struct Sides {
 }
 
 impl Faults {
-    /// Takes note of the name that faults know a node by.
+    /// Registers the name by which faults refer to a node.
     pub async fn add_node(&self, name: &str, node: NodeIndex) {
         self.state.lock().await.nodes.insert(name.to_owned(), node);
     }
 
     pub async fn put(&self, namespace: &NetNs, name: &str, fault: TrafficFault) -> Result<()> {
-        let doing = || format!("disturb the network ({name})");
+        let doing = || format!("inject a network fault ({name})");
         check(name, &fault).map_err(io::Error::other).doing(doing)?;
         let mut state = self.state.lock().await;
         if let Some(party) = fault.from.iter().chain(&fault.to).find(|party| !state.knows(party)) {
@@ -89,27 +90,27 @@ impl Faults {
         let text = nft::render(name, &fault, &sides, detour.as_ref());
         if let Err(error) = tables::load(namespace, "load the rules of a fault with `nft`", text).await {
             // The first error is the one to report.
-            let _ = close(Some(Standing { fault, sides, detour })).await;
+            let _ = close(Some(ActiveFault { fault, sides, detour })).await;
             return Err(error);
         }
-        let replaced = state.standing.insert(name.to_owned(), Standing { fault, sides, detour });
+        let replaced = state.active.insert(name.to_owned(), ActiveFault { fault, sides, detour });
         close(replaced).await
     }
 
     pub async fn remove(&self, namespace: &NetNs, name: &str) -> Result<()> {
-        check_name(name).map_err(io::Error::other).doing(|| format!("restore the network ({name})"))?;
+        check_name(name).map_err(io::Error::other).doing(|| format!("heal a network fault ({name})"))?;
         let mut state = self.state.lock().await;
         tables::load(namespace, "remove the rules of a fault with `nft`", nft::remove(name)).await?;
-        close(state.standing.remove(name)).await
+        close(state.active.remove(name)).await
     }
 
     pub async fn counters(&self, namespace: &NetNs, name: &str) -> Result<Counters> {
         let doing = || format!("read the counters of {name}");
         let state = self.state.lock().await;
-        let Some(standing) = state.standing.get(name) else {
+        let Some(active) = state.active.get(name) else {
             return Err(io::Error::other("there is no such fault")).doing(doing);
         };
-        let (delayed, dropped) = standing.detour.as_ref().map_or((0, 0), Detour::counts);
+        let (delayed, dropped) = active.detour.as_ref().map_or((0, 0), Detour::counts);
         let table = nft::table(name);
         let command = ["list", "counters", "table", "ip", &table].map(str::to_owned).to_vec();
         let answer = tables::ask(namespace, "read the counters of a fault with `nft`", command).await?;
@@ -117,16 +118,16 @@ impl Faults {
         Ok(Counters { delayed, dropped: counted.dropped + dropped, ..counted })
     }
 
-    /// Takes note of where pods are; faults follow them. What fails is tried again at the next change.
+    /// Updates the faults with the current addresses of pods. A failed update is retried at the next change.
     pub async fn follow(&self, namespace: &NetNs, pods: PodAddresses) {
         let mut state = self.state.lock().await;
         if state.pods == pods {
             return;
         }
         let nodes = &state.nodes;
-        let now = state.standing.iter().map(|(name, standing)| (name.clone(), sides(&standing.fault, &pods, nodes)));
+        let now = state.active.iter().map(|(name, active)| (name.clone(), sides(&active.fault, &pods, nodes)));
         let now: BTreeMap<String, Sides> = now.collect();
-        let moved = now.iter().filter(|(name, now)| state.standing.get(*name).is_some_and(|old| old.sides != **now));
+        let moved = now.iter().filter(|(name, now)| state.active.get(*name).is_some_and(|old| old.sides != **now));
         let text: String = moved.map(|(name, now)| nft::update(name, now)).collect();
         if !text.is_empty()
             && let Err(error) = tables::load(namespace, "update the rules of faults with `nft`", text).await
@@ -135,8 +136,8 @@ impl Faults {
             return;
         }
         for (name, sides) in now {
-            if let Some(standing) = state.standing.get_mut(&name) {
-                standing.sides = sides;
+            if let Some(active) = state.active.get_mut(&name) {
+                active.sides = sides;
             }
         }
         state.pods = pods;
@@ -153,9 +154,9 @@ impl State {
     }
 }
 
-/// A fault that is gone leaves no detour.
-async fn close(fault: Option<Standing>) -> Result<()> {
-    match fault.and_then(|standing| standing.detour) {
+/// Closes the detour of a removed fault, if it has one.
+async fn close(fault: Option<ActiveFault>) -> Result<()> {
+    match fault.and_then(|active| active.detour) {
         Some(detour) => detour.close().await,
         None => Ok(()),
     }

@@ -15,18 +15,18 @@ pub fn table(name: &str) -> String {
     format!("fault-{name}")
 }
 
-/// Passes what comes back from a detour: it was judged on its way there.
+/// The rule that accepts packets returning from a detour: they were filtered on their way out.
 pub(crate) fn pass_returning() -> String {
     format!("iifname \"{PREFIX}*\" accept")
 }
 
-/// Everything of the table, replacing what is there when it is loaded. `detour` is that of a delay.
+/// Renders the whole table, which replaces an existing one when loaded. `detour` is set for a delay.
 pub(crate) fn render(name: &str, fault: &TrafficFault, sides: &Sides, detour: Option<&Detour>) -> String {
     let way = detour.map(|detour| Way { device: detour.device(), mark: detour.mark() });
     table_of(name, fault, sides, way.as_ref())
 }
 
-/// The way of delayed packets out of the kernel.
+/// The device and mark that route delayed packets out of the kernel.
 struct Way {
     device: String,
     mark: u32,
@@ -52,7 +52,7 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
         add_rules(&mut text, fault, "ip saddr @to ip daddr @from", "back", way);
     }
     text.push_str("\t}\n");
-    // After destinations are changed, before connections are told apart; a delay also before a route is chosen.
+    // After DNAT, before connection state is checked; for a delay also before routing.
     let hooks: &[&str] = if way.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
     for hook in hooks {
         let pass = if *hook == "output" { String::new() } else { format!("\t\t{}\n", pass_returning()) };
@@ -90,7 +90,7 @@ fn remember_unanswered(fault: &TrafficFault, parties: &str) -> Vec<String> {
     rules::ports(fault).into_iter().filter(|_| fault.effect == Effect::Cut).map(rule).collect()
 }
 
-/// Replaces the parties of a fault; its counters go on.
+/// Replaces the parties of a fault and keeps its counters.
 pub fn update(name: &str, sides: &Sides) -> String {
     let table = table(name);
     let mut text = String::new();

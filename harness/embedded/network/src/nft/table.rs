@@ -1,6 +1,6 @@
-//! Tables as data, so that a change loads what differs and nothing else: what it costs does not grow with the table.
+//! Tables as data, so that an update loads only the difference and its cost does not grow with the table.
 //!
-//! A packet that is on its way through rules when their generation ends no longer finds what ended with it. So rules
+//! A packet that is traversing rules when their generation ends no longer finds the objects removed with it. So rules
 //! are never changed in place: chains, and sets with intervals, are named by their content. Of other sets and maps only
 //! elements change.
 
@@ -15,7 +15,7 @@ pub struct Table {
     sets: BTreeMap<String, Set>,
     /// Rules by chain.
     chains: BTreeMap<String, Vec<String>>,
-    /// The chains through which packets come in. They never change.
+    /// The base chains, attached to hooks. They never change.
     hooks: String,
 }
 
@@ -63,7 +63,7 @@ impl Table {
         name
     }
 
-    /// Everything, replacing what is there when it is loaded.
+    /// Renders the whole table, which replaces an existing one when loaded.
     pub fn render(&self) -> String {
         let mut text = replace_table(self.name);
         self.sets.iter().for_each(|(name, set)| set.declare(&mut text, name));
@@ -73,7 +73,7 @@ impl Table {
         text
     }
 
-    /// What leads from this table to the next, in one transaction; nothing where they are equal.
+    /// The commands that turn this table into `next`, in one transaction; empty if they are equal.
     pub fn update(&self, next: &Self) -> String {
         let table = self.name;
         let mut added = String::new();

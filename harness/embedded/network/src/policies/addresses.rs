@@ -2,14 +2,14 @@
 
 use std::net::Ipv4Addr;
 
-/// Addresses as ranges with both ends: sorted, apart from each other, so that equal sets compare equal.
+/// Addresses as inclusive ranges, sorted and merged, so that equal sets compare equal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Addresses {
     ranges: Vec<(u32, u32)>,
 }
 
 impl Addresses {
-    /// All addresses of a block, as in `10.0.0.0/8`. `None` for what is no IPv4 block.
+    /// All addresses of a block, as in `10.0.0.0/8`. `None` if it is not an IPv4 CIDR.
     pub fn block(cidr: &str) -> Option<Self> {
         let (network, prefix) = cidr.split_once('/')?;
         let prefix: u32 = prefix.parse().ok().filter(|prefix| *prefix <= 32)?;
@@ -23,7 +23,7 @@ impl Addresses {
         self.normalize();
     }
 
-    /// What is left without the addresses of `other`.
+    /// These addresses minus those of `other`.
     #[must_use]
     pub fn without(&self, other: &Self) -> Self {
         let mut left = self.ranges.clone();
@@ -44,7 +44,7 @@ impl Addresses {
         self.ranges.is_empty()
     }
 
-    /// The ranges in the words of nftables.
+    /// The ranges in nftables syntax.
     pub fn texts(&self) -> impl Iterator<Item = String> {
         self.ranges.iter().map(|(first, last)| {
             let (first, last) = (Ipv4Addr::from_bits(*first), Ipv4Addr::from_bits(*last));
@@ -74,7 +74,7 @@ impl FromIterator<Ipv4Addr> for Addresses {
     }
 }
 
-/// What is left of one range without another: nothing, one or two.
+/// Subtracts one range from another, which leaves zero, one or two ranges.
 fn cut((first, last): (u32, u32), (from, to): (u32, u32)) -> impl Iterator<Item = (u32, u32)> {
     let apart = to < first || last < from;
     let below = (!apart && first < from).then(|| (first, from - 1));
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_ipv4_block_is_none() {
+    fn invalid_and_ipv6_cidrs_are_rejected() {
         for text in ["", "10.0.0.0", "10.0.0.0/33", "fd00::/8", "10.0.0/8"] {
             assert_eq!(Addresses::block(text), None, "{text}");
         }

@@ -1,4 +1,4 @@
-//! From a cluster to the rules for its packets: pure.
+//! Compiles a cluster's policies to packet rules (pure).
 //!
 //! Pods that the same policies select share a chain, so that a further replica costs an element of a map. Peers are
 //! resolved to addresses here; the kernel knows nothing of labels.
@@ -35,13 +35,13 @@ pub fn compile(cluster: &Cluster) -> Rules {
 struct Chains<'a> {
     cluster: &'a Cluster,
     chains: Vec<Chain>,
-    /// Where each chain is among them.
+    /// The index of each chain in `chains`.
     places: BTreeMap<Chain, usize>,
-    /// The chain for pods that the same policies, by their place, restrict in the same way.
+    /// The index of the chain for pods that the same policies, by index, restrict in the same way.
     made: HashMap<Restriction, usize>,
 }
 
-/// A direction, the policies that restrict it, and what the names of ports in them mean.
+/// A direction, the policies that restrict it, and the numbers of their named ports.
 type Restriction = (Direction, Vec<usize>, Vec<Option<u16>>);
 
 impl Chains<'_> {
@@ -54,7 +54,7 @@ impl Chains<'_> {
         if selecting.is_empty() {
             return None;
         }
-        // Names of ports mean the destination's: those of an ingress rule are the pod's own.
+        // Named ports refer to the destination: for an ingress rule, the pod itself.
         let own_ports = match direction {
             Direction::Ingress => own_ports(selecting.iter().map(|at| &policies[*at]), pod),
             Direction::Egress => Vec::new(),
@@ -69,7 +69,7 @@ impl Chains<'_> {
             selecting.flat_map(|policy| allows(candidates, policy, direction, pod)).collect()
         };
         let mut refuses = allowed(true);
-        // Where everybody is allowed, nobody has to be known.
+        // A rule that allows all peers also allows newcomers.
         refuses.retain(|refused| refused.peers.is_some());
         let chain = Chain { direction, allows: allowed(false), refuses };
         let place = *self.places.entry(chain.clone()).or_insert_with(|| {
@@ -81,7 +81,7 @@ impl Chains<'_> {
     }
 }
 
-/// The pods that peers are looked for among: those that are known as such, or the newcomers.
+/// The pods to select peers from: the established ones, or the newcomers.
 #[derive(Clone, Copy)]
 struct Candidates<'a> {
     cluster: &'a Cluster,
@@ -105,7 +105,7 @@ fn selects(policy: &Policy, pod: &Pod) -> bool {
     policy.namespace == pod.namespace && policy.subjects.matches(&pod.labels)
 }
 
-/// What the names of ports in the ingress rules of these policies mean on this pod.
+/// Resolves the named ports in the ingress rules of these policies on this pod.
 fn own_ports<'a>(policies: impl Iterator<Item = &'a Policy>, pod: &Pod) -> Vec<Option<u16>> {
     let ports =
         policies.flat_map(|policy| policy.ingress.iter().flatten()).flat_map(|rule| rule.ports.iter().flatten());
@@ -121,7 +121,7 @@ fn allows(candidates: Candidates<'_>, policy: &Policy, direction: Direction, pod
     rules.iter().flat_map(|rule| of_rule(candidates, policy, rule, direction, pod)).collect()
 }
 
-/// What one rule allows a pod: nothing, something, or several things where a name means different ports.
+/// The allowances of one rule for a pod: none, one, or several if a named port resolves to different numbers.
 fn of_rule(candidates: Candidates<'_>, policy: &Policy, rule: &Rule, direction: Direction, pod: &Pod) -> Vec<Allow> {
     let peers = rule.peers.as_ref().map(|peers| addresses(candidates, policy, peers));
     let allow = |peers: Option<Addresses>, ports: Option<BTreeSet<PortRange>>| Allow {
@@ -145,7 +145,7 @@ fn of_rule(candidates: Candidates<'_>, policy: &Policy, rule: &Rule, direction: 
     all
 }
 
-/// The numbers of a port; `None` where its name means nothing, or something else on every peer.
+/// The range of a port; `None` for a named port that does not resolve, or resolves per peer.
 fn range(port: &Port, direction: Direction, pod: &Pod) -> Option<PortRange> {
     let (first, last) = match (&port.number, direction) {
         (PortNumber::Any, _) => (0, u16::MAX),
@@ -188,7 +188,7 @@ fn addresses(candidates: Candidates<'_>, policy: &Policy, peers: &[Peer]) -> Add
         peers.iter().any(|peer| matches!(peer, Peer::Pods { .. }) && is_peer(candidates.cluster, policy, peer, pod))
     });
     let mut all: Addresses = pods.map(|pod| pod.address).collect();
-    // Blocks are known without their pods.
+    // IP blocks apply without the delay for new pods.
     for peer in peers.iter().filter(|_| !candidates.are_new) {
         if let Peer::Block(block) = peer {
             all.add(block);

@@ -1,19 +1,20 @@
 //! NetworkPolicies: compiled to one nftables table, changed in one transaction when a policy, a namespace or a pod does.
 //!
-//! - [`model`]: what policies are compiled from; [`addresses`]: sets of addresses
-//! - [`compile()`]: the rules for a cluster (pure), of which [`rules`] says what they mean
-//! - [`nft`]: the table for that (pure)
+//! - [`model`]: the compiler's input; [`addresses`]: sets of addresses
+//! - [`compile()`]: the rules for a cluster (pure), whose meaning [`rules`] defines
+//! - [`nft`]: the table for those rules (pure)
 //! - `pods`: which pods are attached to the network, and what policies see of them
-//! - `newcomers`: which of them the rules of others do not know yet
+//! - `newcomers`: which of them are not yet known as peers
 //!
 //! Where Kubernetes leaves a choice:
-//! - A change acts on connections that stand: what the side that opened one sends is judged packet by packet.
+//! - A change affects established connections: every packet from the initiating side is evaluated.
 //! - What comes from the cluster's own namespace, which holds all nodes, counts as the pod's own node and passes: probes,
 //!   pods with `hostNetwork`, the API server's proxy. Pods reach their own node's address too.
 //! - `ipBlock` means addresses, those of pods too. The API server is an address like others: the one behind its Service.
 //! - DNS, which is no pod here, is judged as one in `kube-system` with the label `k8s-app: kube-dns`.
 //!
-//! A pod is never briefly open: addresses that were not compiled are closed, and attaching a pod waits until it was.
+//! A pod is never briefly open: addresses that were not compiled are denied, and attaching a pod waits until it is
+//! compiled.
 
 pub mod addresses;
 mod compile;
@@ -50,16 +51,16 @@ pub use compile::compile;
 /// Names the table in errors.
 pub(crate) const WHAT: &str = "load the rules of network policies with `nft`";
 
-/// Changes that come this close together are applied as one.
+/// Changes within this time are batched.
 const GATHER: Duration = Duration::from_millis(3);
 
-/// After rules were refused, they are tried again after this time even if nothing changes.
+/// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// How long a pod that starts waits for the rules that cover it.
 const COVERED_WITHIN: Duration = Duration::from_secs(20);
 
-/// Keeps the rules of the network as policies say, until `shutdown`.
+/// Keeps the network's rules in sync with its policies, until `shutdown`.
 pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Delays, shutdown: CancellationToken) {
     let _enforcing = network.coverage().enforce();
     let mut informer = Informer::new(api, vec![NETWORK_POLICIES, NAMESPACES, PODS]);
@@ -68,7 +69,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Dela
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
     let mut membership = network.coverage().membership();
     loop {
-        // In this order: the object of a pod that is attached is there already.
+        // The order matters: the object of an attached pod is then already in the view.
         let wanted = *membership.borrow_and_update();
         let attached = (known.membership != Some(wanted)).then(|| network.attached());
         changes.extend(informer.drain(&mut view));
@@ -109,12 +110,12 @@ pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Dela
     }
 }
 
-/// What the rules are compiled from. Most changes of pods are none of it, and cost no look at all the others.
+/// The cached input of the compiler. Most pod changes do not affect it, and need no scan of the other pods.
 #[derive(Default)]
 struct Known {
     cluster: Cluster,
     pods: AttachedPods,
-    /// The count of changes of which pods there are that `pods` includes.
+    /// The version of the set of attached pods that `pods` reflects.
     membership: Option<u64>,
 }
 
@@ -146,7 +147,7 @@ impl Known {
     }
 }
 
-/// DNS, as policies are to see it.
+/// The DNS server as the pod that policies see.
 fn dns() -> Arc<Pod> {
     let port = |name: &str, protocol| NamedPort { name: name.to_owned(), protocol, number: DNS_PORT };
     Arc::new(Pod {
@@ -159,16 +160,16 @@ fn dns() -> Arc<Pod> {
     })
 }
 
-/// Which pods the rules in force were made for.
+/// Tracks which pods the loaded rules cover.
 pub(crate) struct Coverage {
-    /// Counts the changes of which pods there are.
+    /// The version of the set of attached pods; each change increments it.
     membership: watch::Sender<u64>,
     rules: watch::Sender<InForce>,
 }
 
 #[derive(Clone, Copy, Default)]
 struct InForce {
-    /// Nobody keeps the rules up to date any more.
+    /// Set once the task that updates the rules has stopped.
     ended: bool,
     membership: u64,
 }
@@ -180,7 +181,7 @@ impl Default for Coverage {
 }
 
 impl Coverage {
-    /// Pods came or went: the rules are to follow. Returns the count that includes this.
+    /// Marks the rules as outdated because pods were attached or detached. Returns the new version.
     pub fn outdate(&self) -> u64 {
         let mut now = 0;
         self.membership.send_modify(|count| {
@@ -190,15 +191,15 @@ impl Coverage {
         now
     }
 
-    /// Waits until the rules in force are for all pods that are there now, from before they are enforced until that
-    /// has ended.
+    /// Waits until the loaded rules cover all current pods. Also waits before enforcement has started, but not after it
+    /// has stopped.
     pub async fn await_current(&self) -> Result<()> {
         let wanted = self.outdate();
         let mut rules = self.rules.subscribe();
         let covered = rules.wait_for(|rules| rules.ended || rules.membership >= wanted);
         match timeout(COVERED_WITHIN, covered).await {
             Ok(_) => Ok(()),
-            Err(late) => Err(std::io::Error::from(late)).doing(|| "put a pod under the rules of network policies"),
+            Err(late) => Err(std::io::Error::from(late)).doing(|| "apply network policies to a pod"),
         }
     }
 
@@ -210,7 +211,7 @@ impl Coverage {
         self.rules.send_modify(|rules| rules.membership = membership);
     }
 
-    /// Says that rules are kept up to date, until the guard is dropped.
+    /// Marks the rules as enforced until the guard is dropped.
     fn enforce(&self) -> Enforcing<'_> {
         self.rules.send_modify(|rules| rules.ended = false);
         Enforcing(self)

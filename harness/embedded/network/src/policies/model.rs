@@ -1,4 +1,4 @@
-//! What policies are compiled from: the pods, namespaces and policies of a cluster, without what does not matter here.
+//! The input of the policy compiler: the relevant parts of a cluster's pods, namespaces and policies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -19,7 +19,7 @@ pub struct Cluster {
     /// The labels of each namespace.
     pub namespaces: BTreeMap<String, Labels>,
     pub policies: Vec<Policy>,
-    /// Pods that the rules of others do not know as peers yet: what policies let pass to or from them is refused.
+    /// Pods that are not yet known as peers: traffic to or from them that policies allow is refused.
     pub newcomers: BTreeSet<Ipv4Addr>,
 }
 
@@ -30,7 +30,7 @@ pub struct Pod {
     pub name: String,
     pub labels: Labels,
     pub address: Ipv4Addr,
-    /// The address of its node; `None` for what is a pod to policies only.
+    /// The address of its node; `None` for a pseudo-pod that only policies see.
     pub node: Option<Ipv4Addr>,
     pub ports: Vec<NamedPort>,
 }
@@ -91,7 +91,7 @@ pub enum PortNumber {
 }
 
 impl Protocol {
-    /// The protocol of a port; `None` for one that nobody knows.
+    /// The protocol of a port; `None` for an unknown one.
     pub fn of(port: &Value) -> Option<Self> {
         match str_at(port, "/protocol") {
             "TCP" | "" => Some(Self::Tcp),
@@ -101,7 +101,7 @@ impl Protocol {
         }
     }
 
-    /// In the words of nftables.
+    /// The protocol's name in nftables.
     pub fn name(self) -> &'static str {
         match self {
             Self::Tcp => "tcp",
@@ -114,7 +114,7 @@ impl Protocol {
 impl Pod {
     /// A pod object that is attached to the network.
     pub fn of(pod: &Value, address: Ipv4Addr, node: Option<Ipv4Addr>) -> Self {
-        // Init containers that go on running serve as others do.
+        // The ports of sidecars count like those of regular containers.
         let sidecars = list_at(pod, "/spec/initContainers").iter().filter(|c| str_at(c, "/restartPolicy") == "Always");
         let containers = list_at(pod, "/spec/containers").iter().chain(sidecars);
         let ports = containers.flat_map(|container| list_at(container, "/ports")).filter_map(NamedPort::of);
@@ -176,7 +176,7 @@ impl Rule {
 }
 
 impl Peer {
-    /// `None` for a block of IPv6 addresses, which nobody here has.
+    /// `None` for an IPv6 block: the cluster has no IPv6 addresses.
     fn of(peer: &Value) -> Option<Self> {
         if let Some(block) = peer.get("ipBlock") {
             let all = Addresses::block(str_at(block, "/cidr"))?;

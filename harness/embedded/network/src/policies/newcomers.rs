@@ -1,5 +1,5 @@
-//! Which pods the rules of others know as peers (pure). On real clusters the agent of each node hears of a new pod from the API and
-//! changes its rules some time after the pod has started.
+//! Tracks which pods policies know as peers (pure). On real clusters the policy agent of each node learns of a new pod
+//! from the API and updates its rules some time after the pod has started.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -8,10 +8,10 @@ use std::time::Duration;
 use embedded_apimachinery::delays::Draw;
 use tokio::time::Instant;
 
-/// No agent is faster than this.
+/// The minimum delay; no policy agent is faster.
 const SHORTEST: Duration = Duration::from_millis(50);
 
-/// The pods that have started, and those among all that are no peers yet.
+/// The pods that have started, and the pods that are not peers yet.
 pub(super) struct Newcomers {
     /// The longest time from a pod's start until it is a peer; zero makes pods peers before they start.
     longest: Duration,
@@ -28,8 +28,8 @@ impl Newcomers {
         Self { longest, draw, started: BTreeMap::new(), peer_from: BTreeMap::new(), addresses: BTreeSet::new() }
     }
 
-    /// Takes in all pods that are attached now: the name of its template, its address, and whether it has started. Whether others are
-    /// newcomers than before.
+    /// Updates the state from all attached pods: for each, the name of its template, its address, and whether it has
+    /// started. Returns whether the set of newcomers changed.
     pub fn take_in<'a>(&mut self, pods: impl Iterator<Item = (&'a str, Ipv4Addr, bool)>, now: Instant) -> bool {
         if self.longest.is_zero() {
             return false;
@@ -49,19 +49,19 @@ impl Newcomers {
         has_changed
     }
 
-    /// That of the next pod of a template.
+    /// Draws the delay for the next pod of a template.
     fn delay(&mut self, template: &str) -> Duration {
         let number = self.started.entry(template.to_owned()).or_default();
         *number += 1;
         self.draw.evenly(&format!("peer {template} {number}"), SHORTEST.min(self.longest), self.longest)
     }
 
-    /// The addresses that are no peers yet.
+    /// The addresses that are not peers yet.
     pub fn addresses(&self) -> &BTreeSet<Ipv4Addr> {
         &self.addresses
     }
 
-    /// How long after `now` the next of them is a peer; for ever where none has started.
+    /// The time from `now` until the next newcomer becomes a peer; `Duration::MAX` if none has started.
     pub fn next_within(&self, now: Instant) -> Duration {
         let waiting = self.addresses.iter().filter_map(|address| self.peer_from.get(address));
         waiting.map(|from| from.saturating_duration_since(now)).min().unwrap_or(Duration::MAX)
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_delay_nobody_is_a_newcomer() {
+    fn without_a_delay_there_are_no_newcomers() {
         let mut newcomers = newcomers(Duration::ZERO);
         assert!(!newcomers.take_in([("web-", POD, false)].into_iter(), Instant::now()));
         assert!(newcomers.addresses().is_empty());

@@ -5,10 +5,10 @@
 //! it counts as the pod's own node. Packets are seen with the addresses behind Services, since destinations are
 //! changed before either hook.
 //!
-//! Only packets of the side that opened a connection are judged, and each of them: answers pass, and a change of
-//! policies acts on connections that stand.
+//! Every packet from the initiating side of a connection is evaluated, and only those: replies pass, and a change of
+//! policies affects established connections.
 //!
-//! A pod that is in no map is closed.
+//! A pod that is in no map is denied.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -30,7 +30,7 @@ pub fn table(rules: &Rules) -> Table {
     let mut table = Table::new(TABLE, hooks());
     let names: Vec<String> = rules.chains.iter().map(|chain| add_chain(&mut table, chain)).collect();
     table.set("always", "ipv4_addr . ipv4_addr", rules.always.iter().map(|(from, to)| format!("{from} . {to}")));
-    // What becomes of packets from a pod, and to a pod.
+    // The verdict maps for packets from a pod and to a pod.
     for (name, restricted, open) in [("egress", &rules.egress, "goto arrive"), ("ingress", &rules.ingress, "accept")] {
         let verdict = |pod: &Ipv4Addr| match restricted.get(pod) {
             Some(place) => format!("goto {}", names[*place]),

@@ -25,7 +25,7 @@ impl AttachedPods {
         self.attached.values()
     }
 
-    /// The name of the template of each, its address, and whether the API knows that it has started.
+    /// For each pod: the name of its template, its address, and whether the API reports it as started.
     pub fn starts(&self) -> impl Iterator<Item = (&str, Ipv4Addr, bool)> {
         self.attached.iter().map(move |(uid, pod)| {
             let object = self.objects.get(uid);
@@ -44,7 +44,7 @@ impl AttachedPods {
         all
     }
 
-    /// Takes in the change of a pod's object. Whether policies see an attached pod differently now.
+    /// Applies the change of a pod's object. Returns whether an attached pod changed in a way that policies see.
     pub fn take_in(&mut self, change: &Change) -> bool {
         if let Some(before) = &change.before {
             self.objects.remove(object::uid(before));
@@ -61,7 +61,7 @@ impl AttachedPods {
         changed
     }
 
-    /// Takes in which pods are attached, by uid, and where. Whether that has changed.
+    /// Sets the attached pods, by uid and address. Returns whether they changed.
     pub fn set_attached(&mut self, attached: Vec<(String, Ipv4Addr)>) -> bool {
         let mut before = std::mem::take(&mut self.attached);
         let mut changed = false;
@@ -77,7 +77,7 @@ impl AttachedPods {
     }
 }
 
-/// Whether a container of the pod runs or has ended.
+/// Whether a container of the pod is running or has terminated.
 fn has_started(pod: &Value) -> bool {
     let lists = ["/status/initContainerStatuses", "/status/containerStatuses"];
     let mut statuses = lists.iter().flat_map(|list| list_at(pod, list));

@@ -1,4 +1,4 @@
-//! What policies are compiled to: which chain judges the packets of which pod, and what each chain lets pass.
+//! Compiled policies: which chain filters the packets of which pod, and what each chain allows.
 //!
 //! A packet between two addresses passes when it belongs to a connection's answers, or when it is in `always`, or when
 //! the source's egress chain and the destination's ingress chain, as far as there are any, both let it pass.
@@ -11,23 +11,23 @@ use super::model::Protocol;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rules {
-    /// The pods that were compiled. Others are not to talk before they are.
+    /// The pods that were compiled. Traffic of other pods is dropped.
     pub known: BTreeSet<Ipv4Addr>,
-    /// Sources and destinations that policies do not part: a pod from itself and from its own node.
+    /// Source and destination pairs that are always allowed: a pod with itself and with its own node.
     pub always: BTreeSet<(Ipv4Addr, Ipv4Addr)>,
-    /// The chain, by its place in `chains`, of each source that is restricted.
+    /// The index in `chains` for each restricted source.
     pub egress: BTreeMap<Ipv4Addr, usize>,
-    /// As `egress`, of each destination.
+    /// The index in `chains` for each restricted destination.
     pub ingress: BTreeMap<Ipv4Addr, usize>,
     pub chains: Vec<Chain>,
 }
 
-/// What may pass to pods that the same policies select. What no element allows is dropped.
+/// The rules for pods that the same policies select. Traffic that no element allows is dropped.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Chain {
     pub direction: Direction,
     pub allows: Vec<Allow>,
-    /// What will be allowed once the peers are known. Until then it is refused, so that clients learn of it at once.
+    /// Traffic that will be allowed once the peers are known. Until then it is rejected, so that clients fail fast.
     pub refuses: Vec<Allow>,
 }
 
@@ -40,13 +40,13 @@ pub enum Direction {
 /// What one rule of a policy allows. `None` means all.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Allow {
-    /// `namespace/name` of the policy, for people.
+    /// `namespace/name` of the policy, for the rule's comment.
     pub policy: String,
     pub peers: Option<Addresses>,
     pub ports: Option<BTreeSet<PortRange>>,
 }
 
-/// Ports of a protocol, both ends included. Ranges of one rule do not meet.
+/// An inclusive range of ports of a protocol. Ranges of one rule neither overlap nor touch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PortRange {
     pub protocol: Protocol,
@@ -55,7 +55,7 @@ pub struct PortRange {
 }
 
 impl PortRange {
-    /// Ranges that meet become one.
+    /// Merges overlapping and adjacent ranges.
     pub(super) fn join(ranges: impl IntoIterator<Item = Self>) -> BTreeSet<Self> {
         let sorted: BTreeSet<Self> = ranges.into_iter().filter(|range| range.first <= range.last).collect();
         let mut joined: Vec<Self> = Vec::with_capacity(sorted.len());

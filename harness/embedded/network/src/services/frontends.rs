@@ -1,4 +1,4 @@
-//! What each Service port leads to: the choice of endpoints that kube-proxy makes.
+//! The backends of each Service port, chosen from the endpoints as kube-proxy does.
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
@@ -7,13 +7,13 @@ use embedded_apimachinery::Object;
 use embedded_apimachinery::object::{self, int_at, list_at, str_at};
 use serde_json::Value;
 
-/// On slices: the name of their Service.
+/// The label of EndpointSlices that names their Service.
 const SERVICE_NAME: &str = "kubernetes.io/service-name";
 
 /// A port that clients connect to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frontend {
-    /// `namespace/service:port`, for people.
+    /// `namespace/service:port`, for the rule's comment.
     pub name: String,
     pub cluster_ips: Vec<Ipv4Addr>,
     /// `tcp`, `udp` or `sctp`.
@@ -129,7 +129,7 @@ fn condition(endpoint: &Value, name: &str) -> Option<bool> {
     endpoint.get("conditions")?.get(name)?.as_bool()
 }
 
-/// The protocol in the words of nftables; `None` for one that nobody knows.
+/// The protocol's name in nftables; `None` for an unknown one.
 fn protocol(port: &Value) -> Option<&'static str> {
     match str_at(port, "/protocol") {
         "TCP" | "" => Some("tcp"),

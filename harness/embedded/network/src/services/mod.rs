@@ -1,9 +1,9 @@
 //! Services: compiled to one nftables table, changed in one transaction when a Service or an EndpointSlice does.
 //!
-//! - [`frontends`]: what each Service port leads to (pure)
+//! - [`frontends`]: the backends of each Service port (pure)
 //! - [`nft`]: the table for that (pure)
 //!
-//! Only new connections pass these rules: one that stands stays with its endpoint, as with kube-proxy. UDP flows that
+//! Only new connections pass these rules: an established one keeps its endpoint, as with kube-proxy. UDP flows that
 //! repeat within conntrack's timeout (30 s, 120 s once answered) from one port to a Service keep their endpoint too,
 //! even when that endpoint is gone; clients like DNS resolvers use a new port per query and do not notice.
 
@@ -26,14 +26,14 @@ use crate::nft::LoadedTable;
 /// Names the table in errors.
 pub(crate) const WHAT: &str = "load the rules of Services with `nft`";
 
-/// Changes that come this close together are applied as one.
+/// Changes within this time are batched.
 const GATHER: Duration = Duration::from_millis(3);
 
-/// After rules were refused, they are tried again after this time even if nothing changes.
+/// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Keeps the rules of `namespace` as Services and EndpointSlices say, until `shutdown`. They change at most once in
-/// `min_sync_period`, as kube-proxy calls it.
+/// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They change at most once
+/// in `min_sync_period`, as kube-proxy calls it.
 pub async fn run(api: Arc<dyn Api>, namespace: NetNs, min_sync_period: Duration, shutdown: CancellationToken) {
     let mut informer = Informer::new(api, vec![SERVICES, ENDPOINT_SLICES]);
     let (mut view, mut table) = (View::default(), LoadedTable::new(WHAT));

@@ -5,7 +5,7 @@
 //! sticky. A pod that reaches itself through a Service gets its node's address as source, so that its answer passes
 //! here again. What is left for the service network after that is refused if the address is a Service's (a port
 //! without endpoints, or no port of the Service), and dropped otherwise, as kube-proxy does. Addresses of pods that are
-//! gone are unreachable, which clients are told at once: rules name such a pod until they are changed.
+//! gone are unreachable, and clients get an ICMP error at once: rules name such a pod until they are updated.
 
 use std::net::Ipv4Addr;
 

@@ -22,7 +22,7 @@ use crate::cluster::{Cluster, node};
 const DEADLINE: Duration = Duration::from_secs(10);
 const WEB: Ipv4Addr = Ipv4Addr::new(10, 96, 0, 20);
 
-/// A server in a pod that says `name`, a space and the client's address, to everyone.
+/// Starts a server in a pod that sends each client `name`, a space and the client's address.
 async fn greet(pod: &PodAttachment, name: &'static str) {
     let namespace = NetNs::open(&pod.netns).unwrap();
     let listener: TcpListener = namespace.listen((Ipv4Addr::UNSPECIFIED, 53).into()).await.unwrap();
@@ -34,18 +34,18 @@ async fn greet(pod: &PodAttachment, name: &'static str) {
     });
 }
 
-/// What a server says to a pod; the error's kind when it cannot be reached.
+/// A server's reply to a pod; the error's kind when it cannot be reached.
 async fn ask(cluster: &Cluster, pod: &str, to: impl Into<SocketAddr>) -> Result<String, std::io::ErrorKind> {
     let to = to.into();
     let dial =
         timeout(DEADLINE, cluster.network.connect_from(pod, to)).await.map_err(|_| std::io::ErrorKind::TimedOut)?;
     let mut stream = dial.map_err(|error| error.source.kind())?;
-    let mut said = String::new();
-    stream.read_to_string(&mut said).await.map_err(|error| error.kind())?;
-    Ok(said)
+    let mut reply = String::new();
+    stream.read_to_string(&mut reply).await.map_err(|error| error.kind())?;
+    Ok(reply)
 }
 
-/// Waits until `condition` holds for what `ask` gives.
+/// Waits until `condition` holds for the result of `ask`.
 async fn eventually(
     cluster: &Cluster,
     to: SocketAddr,
@@ -53,11 +53,11 @@ async fn eventually(
 ) {
     let start = Instant::now();
     loop {
-        let said = ask(cluster, "client", to).await;
-        if condition(&said) {
+        let reply = ask(cluster, "client", to).await;
+        if condition(&reply) {
             return;
         }
-        assert!(start.elapsed() < DEADLINE, "{to} still says {said:?}");
+        assert!(start.elapsed() < DEADLINE, "{to} still replies {reply:?}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
@@ -72,9 +72,9 @@ pub async fn pods_reach_each_other_and_see_the_true_source() {
         assert_eq!(ask(&cluster, "client", (pod.address, 53)).await, Ok(format!("hello {}", client.address)));
         // A probe comes from the pod's own node.
         let mut probe = cluster.network.connect((pod.address, 53).into()).await.unwrap();
-        let mut said = String::new();
-        probe.read_to_string(&mut said).await.unwrap();
-        assert_eq!(said, format!("hello {}", node(on).address()));
+        let mut reply = String::new();
+        probe.read_to_string(&mut reply).await.unwrap();
+        assert_eq!(reply, format!("hello {}", node(on).address()));
     }
     cluster.stop().await;
 }
@@ -103,7 +103,7 @@ pub async fn services_lead_to_ready_endpoints_and_refuse_without() {
     greet(&two, "two").await;
     cluster.serve("web", WEB, &[one.address]);
     let web = SocketAddr::from((WEB, 80));
-    eventually(&cluster, web, |said| *said == Ok(format!("one {}", client.address))).await;
+    eventually(&cluster, web, |reply| *reply == Ok(format!("one {}", client.address))).await;
     // The node port, at any node's address.
     let node_port = SocketAddr::from((node(2).address(), 30080));
     assert_eq!(ask(&cluster, "client", node_port).await, Ok(format!("one {}", client.address)));
@@ -113,14 +113,14 @@ pub async fn services_lead_to_ready_endpoints_and_refuse_without() {
     assert_eq!(ask(&cluster, "client", (WEB, 81)).await, Err(std::io::ErrorKind::ConnectionRefused));
 
     cluster.set_endpoints("web", &[two.address]);
-    eventually(&cluster, web, |said| *said == Ok(format!("two {}", client.address))).await;
+    eventually(&cluster, web, |reply| *reply == Ok(format!("two {}", client.address))).await;
 
     cluster.set_endpoints("web", &[one.address, two.address]);
-    eventually(&cluster, web, |said| said.as_ref().is_ok_and(|said| said.starts_with("one"))).await;
-    eventually(&cluster, web, |said| said.as_ref().is_ok_and(|said| said.starts_with("two"))).await;
+    eventually(&cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("one"))).await;
+    eventually(&cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("two"))).await;
 
     cluster.set_endpoints("web", &[]);
-    eventually(&cluster, web, |said| *said == Err(std::io::ErrorKind::ConnectionRefused)).await;
+    eventually(&cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
     cluster.stop().await;
 }
 
@@ -130,7 +130,7 @@ pub async fn a_pod_reaches_itself_through_its_service() {
     let pod = cluster.attach("client", node(2)).await.unwrap();
     greet(&pod, "me").await;
     cluster.serve("web", WEB, &[pod.address]);
-    eventually(&cluster, (WEB, 80).into(), |said| *said == Ok(format!("me {}", node(2).address()))).await;
+    eventually(&cluster, (WEB, 80).into(), |reply| *reply == Ok(format!("me {}", node(2).address()))).await;
     cluster.stop().await;
 }
 
@@ -158,7 +158,7 @@ pub async fn dns_answers_pods_through_its_service() {
     let pod = cluster.attach("client", node(1)).await.unwrap();
     let web = cluster.attach("web", node(2)).await.unwrap();
     cluster.serve("dns", DNS_SERVICE, &[DNS_SERVER]);
-    // TCP first: a refused connection says that the rules are not there yet, where a datagram would be lost.
+    // TCP first: a refused connection shows that the rules are not loaded yet, whereas a datagram would be lost.
     let start = Instant::now();
     while cluster.network.connect_from("client", (DNS_SERVICE, 80).into()).await.is_err() {
         assert!(start.elapsed() < DEADLINE, "DNS cannot be reached over TCP");
@@ -189,7 +189,7 @@ pub async fn clusters_with_equal_addresses_do_not_meet() {
     b.stop().await;
 }
 
-/// What a cluster must not change on the host.
+/// The host state that a cluster must not change.
 fn host(directory: &Path) -> Vec<String> {
     let run = |command: &[&str]| {
         let output = Command::new(command[0]).args(&command[1..]).output().unwrap();
@@ -230,7 +230,7 @@ pub async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
     network.attach("other", node(1)).await.unwrap();
     shutdown.cancel();
     running.await.unwrap();
-    // As after a crash: nobody detaches or destroys.
+    // Simulates a crash: nothing is detached or destroyed.
     drop(network);
     let errors = embedded_network::sweep::sweep(directory.path());
     assert!(errors.is_empty(), "{errors:?}");
@@ -247,11 +247,11 @@ pub async fn a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_
     greet(&pod, "hello").await;
     assert!(ask(&cluster, "client", (pod.address, 53)).await.is_ok());
     cluster.network.detach("pod").await.unwrap();
-    // Every client is told, however many ask within a second.
+    // Every client gets the ICMP error, however many connect within a second.
     let start = Instant::now();
     for _ in 0..30 {
-        let said = ask(&cluster, "client", (pod.address, 53)).await;
-        assert_eq!(said.unwrap_err(), std::io::ErrorKind::HostUnreachable);
+        let reply = ask(&cluster, "client", (pod.address, 53)).await;
+        assert_eq!(reply.unwrap_err(), std::io::ErrorKind::HostUnreachable);
     }
     assert!(start.elapsed() < DEADLINE, "{:?}", start.elapsed());
     let next = cluster.attach("next", node(1)).await.unwrap();

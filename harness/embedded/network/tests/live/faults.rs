@@ -1,4 +1,4 @@
-//! Faults between pods that really talk.
+//! Network faults between pods, with real traffic.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use embedded_network::PodAttachment;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
 use crate::cluster::{Cluster, node};
-use crate::probe::{Seen, Standing, serve, tcp, udp};
+use crate::probe::{Connection, Seen, serve, tcp, udp};
 
 const SOON: Duration = Duration::from_secs(10);
 const NEVER: Duration = Duration::from_millis(400);
@@ -34,15 +34,15 @@ async fn three(cluster: &Cluster) -> [PodAttachment; 3] {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn a_cut_parts_those_who_are_named_and_nobody_else_until_it_is_healed() {
+pub async fn a_cut_affects_only_the_named_parties_until_it_is_healed() {
     let cluster = Cluster::start().await;
     let [a, b, client] = three(&cluster).await;
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
-    let mut standing = Standing::open(&a, at(&b, 80)).await;
-    assert!(standing.works(SOON).await);
+    let mut established = Connection::open(&a, at(&b, 80)).await;
+    assert!(established.works(SOON).await);
     cluster.network.disturb("one", cut(pod("a"), pod("b"))).await.unwrap();
     assert_eq!(cluster.network.counters("one").await.unwrap().dropped, 0);
-    assert!(!standing.works(NEVER).await, "a connection that stands goes on");
+    assert!(!established.works(NEVER).await, "an established connection still works");
     assert_eq!(tcp(&a, at(&b, 80), NEVER).await, Seen::Timeout);
     assert_eq!(tcp(&b, at(&a, 80), NEVER).await, Seen::Timeout);
     assert_eq!(udp(&a, at(&b, 53), NEVER).await, Seen::Timeout);
@@ -56,7 +56,7 @@ pub async fn a_cut_parts_those_who_are_named_and_nobody_else_until_it_is_healed(
     cluster.network.restore("one").await.unwrap();
     cluster.network.restore("one").await.unwrap();
     assert_eq!(tcp(&a, at(&b, 80), SOON).await, Seen::Open);
-    assert!(standing.works(SOON).await, "what was sent again did not arrive");
+    assert!(established.works(SOON).await, "the retransmission did not arrive");
     assert!(cluster.network.counters("one").await.is_err());
     cluster.stop().await;
 }
@@ -73,7 +73,7 @@ pub async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     let until_open = async |from: &PodAttachment| {
         let begun = Instant::now();
         while tcp(from, web, NEVER).await != Seen::Open {
-            assert!(begun.elapsed() < SOON, "the Service leads nowhere");
+            assert!(begun.elapsed() < SOON, "the Service has no reachable endpoint");
         }
     };
     cluster.serve("web", service, &[b.address]);
@@ -128,7 +128,7 @@ pub async fn nodes_are_cut_with_their_pods_and_only_then_with_probes() {
         assert!(cluster.network.connect(at(pod)).await.is_ok(), "the node's own probes are cut");
     }
     cluster.network.restore("nodes").await.unwrap();
-    // Everything and everybody means no nodes.
+    // 0.0.0.0/0 does not include nodes.
     cluster.network.disturb("all", cut(pod("b"), Party::Address("0.0.0.0/0".into()))).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, Seen::Timeout);
     assert!(cluster.network.connect(at(&b)).await.is_ok());
@@ -150,13 +150,13 @@ pub async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
     serve(&again, &[80], &[]).await;
     assert_eq!(tcp(&again, (b.address, 80).into(), NEVER).await, Seen::Timeout);
     assert_eq!(tcp(&client, (again.address, 80).into(), SOON).await, Seen::Open);
-    let unknown = cluster.network.disturb("g", cut(pod("nobody"), pod("b"))).await.unwrap_err();
-    assert!(unknown.to_string().contains("ns/nobody is not on the network"), "{unknown}");
+    let unknown = cluster.network.disturb("g", cut(pod("missing"), pod("b"))).await.unwrap_err();
+    assert!(unknown.to_string().contains("ns/missing is not on the network"), "{unknown}");
     cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn loss_drops_its_share_and_a_rate_what_exceeds_it() {
+pub async fn loss_drops_its_share_and_a_rate_limit_drops_the_excess() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
     let loss = TrafficFault { effect: Effect::Loss { percent: 30 }, both_ways: false, ..cut(pod("a"), pod("b")) };
@@ -184,8 +184,8 @@ pub async fn loss_drops_its_share_and_a_rate_what_exceeds_it() {
     cluster.stop().await;
 }
 
-/// The time that a word takes over a connection and back: the shortest of some, on a machine that has much else to do.
-async fn round_trip(connection: &mut Standing) -> Duration {
+/// The echo latency of a connection: the shortest of three, since the machine may be busy.
+async fn round_trip(connection: &mut Connection) -> Duration {
     let mut shortest = Duration::MAX;
     for _ in 0..3 {
         let start = Instant::now();
@@ -196,15 +196,15 @@ async fn round_trip(connection: &mut Standing) -> Duration {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn a_delay_makes_late_what_is_named_and_nothing_else_until_it_is_healed() {
+pub async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     const LATE: Duration = Duration::from_millis(300);
     let cluster = Cluster::start().await;
     let [a, b, client] = three(&cluster).await;
-    let mut named = Standing::open(&a, (b.address, 80).into()).await;
-    let mut other = Standing::open(&client, (b.address, 80).into()).await;
+    let mut named = Connection::open(&a, (b.address, 80).into()).await;
+    let mut other = Connection::open(&client, (b.address, 80).into()).await;
     let effect = Effect::Delay { ms: 300, jitter_ms: 0 };
     cluster.network.disturb("late", TrafficFault { effect, ..cut(pod("a"), pod("b")) }).await.unwrap();
-    // Both ways: a word waits twice, on a connection that stands too.
+    // Both ways: an echo is delayed twice, also on an established connection.
     let late = round_trip(&mut named).await;
     assert!(late >= LATE * 2 && late < LATE * 10, "{late:?}");
     let untouched = round_trip(&mut other).await;
@@ -215,7 +215,7 @@ pub async fn a_delay_makes_late_what_is_named_and_nothing_else_until_it_is_heale
     assert_eq!(udp(&a, (b.address, 53).into(), SOON).await, Seen::Open);
     let counters = cluster.network.counters("late").await.unwrap();
     assert!(counters.delayed > 0 && counters.dropped == 0, "{counters:?}");
-    // One way: what comes back is in time.
+    // One way: replies are not delayed.
     let one_way = TrafficFault { both_ways: false, effect, ..cut(pod("a"), pod("b")) };
     cluster.network.disturb("late", one_way).await.unwrap();
     let late = round_trip(&mut named).await;
@@ -228,7 +228,7 @@ pub async fn a_delay_makes_late_what_is_named_and_nothing_else_until_it_is_heale
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn what_is_late_is_judged_as_what_is_not() {
+pub async fn delayed_packets_are_filtered_like_others() {
     let cluster = Cluster::start().await;
     let [a, b, _] = three(&cluster).await;
     let effect = Effect::Delay { ms: 50, jitter_ms: 20 };

@@ -1,4 +1,4 @@
-//! Policies in force, against the naive reading of the same objects, and how soon they are.
+//! Enforced policies, compared with a naive reading of the same objects, and how soon they take effect.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::cluster::{Cluster, node};
-use crate::probe::{Seen, Standing, serve, tcp, udp};
+use crate::probe::{Connection, Seen, serve, tcp, udp};
 use crate::support::{World, naive, random};
 
-/// What is allowed has this long on a loaded machine; what is denied is given up after a moment.
+/// Timeouts: long for allowed connections, since the machine may be busy, and short for denied ones.
 const ALLOWED: Duration = Duration::from_secs(10);
 const DENIED: Duration = Duration::from_millis(400);
 
@@ -44,7 +44,7 @@ impl Cluster {
     }
 }
 
-/// One probe: who, to whom, what it should see.
+/// One probe: source, destination and expected result.
 struct Cell {
     from: PodAttachment,
     to: SocketAddr,
@@ -53,14 +53,14 @@ struct Cell {
 }
 
 impl Cell {
-    /// The difference between what it sees and what it should.
+    /// Runs the probe; describes the mismatch, if any.
     async fn check(self) -> Option<String> {
         let within = if self.allowed { ALLOWED } else { DENIED };
         let seen = match self.protocol {
             "TCP" => tcp(&self.from, self.to, within).await,
             _ => udp(&self.from, self.to, within).await,
         };
-        // Nobody listens on some ports: being refused is to have arrived.
+        // Some ports have no listener: a refusal shows that the packet arrived.
         let passed = seen != Seen::Timeout;
         let text =
             || format!("{} to {} {}: {seen:?}, allowed: {}", self.from.address, self.to, self.protocol, self.allowed);
@@ -85,7 +85,7 @@ fn cells(world: &World, pods: &[PodAttachment]) -> Vec<Cell> {
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn connections_are_what_a_naive_reading_of_random_policies_says() {
+pub async fn connections_match_a_naive_reading_of_random_policies() {
     let cluster = Cluster::start().await;
     let mut runner = TestRunner::deterministic();
     let (mut open, mut shut) = (0, 0);
@@ -123,7 +123,7 @@ pub async fn connections_are_what_a_naive_reading_of_random_policies_says() {
             cluster.network.detach(&pod.name).await.unwrap();
         }
     }
-    // Neither side is without cases.
+    // Both outcomes must be covered.
     assert!(open > 100 && shut > 50, "{open} open, {shut} shut");
     cluster.stop().await;
 }
@@ -138,7 +138,7 @@ pub async fn a_pod_that_starts_is_never_briefly_open() {
         let uid = format!("db-{n}");
         let labels = json!({"app": "db"});
         let pod = json!({"metadata": {"namespace": "ns", "name": uid, "uid": uid, "labels": labels}});
-        // The client knocks from before the pod is there until after it serves.
+        // The client connects from before the pod exists until after it serves.
         let to = SocketAddr::from((Ipv4Addr::new(10, 244, 2, n), 80));
         let knock = tokio::spawn({
             let client = client.clone();
@@ -210,28 +210,28 @@ pub async fn changes_of_policies_and_labels_act_within_200_ms() {
     }
     took.sort();
     println!("changes took {took:?}");
-    // The median: a machine that does much else at once is late now and then.
+    // The median, since a busy machine causes outliers.
     assert!(took[took.len() / 2] < Duration::from_millis(200), "{took:?}");
     cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn a_connection_that_stands_is_cut_by_a_change_and_its_answers_pass_until_then() {
+pub async fn a_policy_change_cuts_established_connections() {
     let cluster = Cluster::start().await;
     let client = cluster.attach("client", node(1)).await.unwrap();
     let server = cluster.attach("server", node(2)).await.unwrap();
     serve(&server, &[80], &[]).await;
-    // The client takes nothing from anybody, and the server may call nobody: answers pass all the same.
+    // Policies allow only destination port 80, but replies pass anyway.
     let quiet = json!({"podSelector": {}, "policyTypes": ["Ingress", "Egress"],
         "ingress": [{"ports": [{"port": 80}]}], "egress": [{"ports": [{"port": 80}]}]});
     cluster.restrict(policy("web", quiet));
     cluster.settled("a").await;
-    let mut standing = Standing::open(&client, (server.address, 80).into()).await;
-    assert!(standing.works(ALLOWED).await);
+    let mut established = Connection::open(&client, (server.address, 80).into()).await;
+    assert!(established.works(ALLOWED).await);
     cluster.restrict(policy("deny", json!({"podSelector": {}})));
     cluster.lift("ns", "web");
     cluster.settled("b").await;
-    assert!(!standing.works(DENIED).await);
+    assert!(!established.works(DENIED).await);
     // The node still reaches both.
     assert!(cluster.network.connect((server.address, 80).into()).await.is_ok());
     cluster.stop().await;
@@ -300,7 +300,7 @@ pub async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     assert_eq!(tcp(&client, (OUTSIDE, 443).into(), ALLOWED).await, Seen::Open);
     assert_eq!(udp(&client, (OUTSIDE, 53).into(), ALLOWED).await, Seen::Open);
     assert_eq!(tcp(&client, (METADATA, 80).into(), DENIED).await, Seen::Timeout);
-    // The Service leads to the client itself too: that it reaches, whatever policies say, and nobody else.
+    // The client is one of the Service's endpoints: it reaches itself regardless of policies, but not the other one.
     let mut own = JoinSet::new();
     for _ in 0..40 {
         let client = Arc::new(client.clone());

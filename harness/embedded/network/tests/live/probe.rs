@@ -1,4 +1,4 @@
-//! Servers in pods, and what one sees who talks to them.
+//! Echo servers in pods, and probes against them.
 
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -16,7 +16,7 @@ pub enum Seen {
     Timeout,
 }
 
-/// Servers that repeat what they are told.
+/// Starts echo servers on these ports.
 pub async fn serve(pod: &PodAttachment, tcp: &[u16], udp: &[u16]) {
     let namespace = NetNs::open(&pod.netns).unwrap();
     for port in tcp {
@@ -41,7 +41,7 @@ pub async fn serve(pod: &PodAttachment, tcp: &[u16], udp: &[u16]) {
     }
 }
 
-/// A new connection, and a word over it and back.
+/// Opens a new TCP connection.
 pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Seen {
     let namespace = NetNs::open(&from.netns).unwrap();
     let talk = async {
@@ -77,21 +77,21 @@ pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Seen
     timeout(within, talk).await.unwrap_or(Seen::Timeout)
 }
 
-/// A connection that stays, to a server that repeats.
-pub struct Standing(tokio::net::TcpStream);
+/// An established connection to an echo server.
+pub struct Connection(tokio::net::TcpStream);
 
-impl Standing {
+impl Connection {
     pub async fn open(from: &PodAttachment, to: SocketAddr) -> Self {
         Self(NetNs::open(&from.netns).unwrap().connect(to).await.unwrap())
     }
 
-    /// Whether a word gets there and back.
+    /// Whether a byte is echoed.
     pub async fn works(&mut self, within: Duration) -> bool {
         let mut buffer = [0; 1];
         let talk = async {
             self.0.write_all(b"x").await?;
             self.0.read_exact(&mut buffer).await
         };
-        timeout(within, talk).await.is_ok_and(|said| said.is_ok())
+        timeout(within, talk).await.is_ok_and(|echoed| echoed.is_ok())
     }
 }

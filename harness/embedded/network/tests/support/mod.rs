@@ -1,4 +1,4 @@
-//! What the tests of network policies share.
+//! Shared helpers for the tests of network policies.
 
 pub mod naive;
 pub mod random;

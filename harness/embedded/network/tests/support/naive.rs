@@ -44,9 +44,9 @@ impl Wanted<'_> {
             }
             isolated = true;
             for rule in items(&spec[rules]) {
-                let anybody = items(&rule[peers]).is_empty();
+                let any_peer = items(&rule[peers]).is_empty();
                 let any_port = items(&rule["ports"]).is_empty();
-                if (anybody || items(&rule[peers]).iter().any(|p| self.is_peer(&pod.namespace, p, peer)))
+                if (any_peer || items(&rule[peers]).iter().any(|p| self.is_peer(&pod.namespace, p, peer)))
                     && (any_port || items(&rule["ports"]).iter().any(|p| self.is_port(p)))
                 {
                     return true;

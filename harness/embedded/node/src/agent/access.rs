@@ -19,7 +19,7 @@ use crate::runtime::ContainerRuntime;
 /// Where a kubelet serves logs and commands; here only its errors name it.
 const KUBELET_PORT: u16 = 10250;
 
-/// Pieces of output that may wait for a slow client.
+/// The number of output chunks buffered for a slow client.
 const BACKLOG: usize = 16;
 
 #[async_trait]
@@ -78,8 +78,8 @@ impl Kubelet for NodeAgent {
 }
 
 impl NodeAgent {
-    /// Whether the pod's kubelet answers. A real API server waits in vain for one that does not; this one says at once
-    /// what that comes to.
+    /// Checks that the pod's kubelet responds. A real API server would time out on one that does not; this returns the
+    /// same error at once.
     fn answers(&self, pod: &Value, what: &str) -> Result<(), Status> {
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let Some(node) = node.filter(|node| node.power.phase() != Phase::On) else { return Ok(()) };
@@ -103,13 +103,13 @@ fn waiting(pod: &Value, container: &str, reason: &str) -> String {
     format!("container \"{container}\" in pod \"{}\" is waiting to start: {reason}", object::name(pod))
 }
 
-/// What a kubelet answers for a container that does not run. kubectl then shows the container's log.
+/// The kubelet's error for a container that is not running. kubectl then shows the container's log.
 fn not_attachable(pod: &Value, container: &str) -> Status {
     let pod = format!("{}_{}", object::name(pod), object::namespace(pod));
     Status::internal(format!("unable to upgrade connection: container {container} not found in pod {pod}"))
 }
 
-/// Shows what a container without standard input writes, until it ends or nobody listens any more.
+/// Streams the output of a container without stdin, until it exits or the client disconnects.
 fn listen(mut log: LogStream) -> ExecSession {
     let (sender, output) = mpsc::channel(BACKLOG);
     let (ended, exit) = oneshot::channel();
@@ -124,7 +124,7 @@ fn listen(mut log: LogStream) -> ExecSession {
                 return;
             }
         }
-        // How a container ended its pod says.
+        // The real exit code is in the pod's status.
         let _ = ended.send(Ok(0));
     });
     ExecSession { stdin: None, output, resize: None, exit }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 const FIRST: Duration = Duration::from_secs(10);
 const LONGEST: Duration = Duration::from_secs(300);
-/// A container that ran for this long starts afresh (twice the longest wait, as client-go's back-off).
+/// The back-off resets after a container ran for this long (twice the longest wait, as in client-go).
 const FORGET_AFTER: Duration = Duration::from_secs(600);
 
 /// The first restart is immediate; the next waits 10 s, and each further one twice as long, up to 5 minutes.
@@ -14,7 +14,7 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// How long to wait still, and the whole wait, for something that failed at `failed`.
+    /// The remaining and the total wait after a failure at `failed`.
     pub fn remaining(&self, failed: Instant, now: Instant) -> Option<(Duration, Duration)> {
         let (wait, updated) = self.entry?;
         if failed.saturating_duration_since(updated) > FORGET_AFTER {
@@ -24,14 +24,14 @@ impl Backoff {
         (!remaining.is_zero()).then_some((remaining, wait))
     }
 
-    /// How long to wait still since the last failure that was noted.
+    /// The remaining wait since the last recorded failure.
     pub fn pending(&self, now: Instant) -> Option<Duration> {
         let (wait, updated) = self.entry?;
         let remaining = (updated + wait).saturating_duration_since(now);
         (!remaining.is_zero()).then_some(remaining)
     }
 
-    /// Notes another try after a failure at `failed`.
+    /// Records a retry after a failure at `failed`.
     pub fn advance(&mut self, failed: Instant, now: Instant) {
         let wait = match self.entry {
             Some((wait, updated)) if failed.saturating_duration_since(updated) <= FORGET_AFTER => {
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_run_is_forgiven() {
+    fn a_long_run_resets_the_backoff() {
         let mut backoff = Backoff::default();
         let now = Instant::now();
         backoff.advance(now, now);
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_pending_runs_out() {
+    fn the_pending_wait_expires() {
         let mut backoff = Backoff::default();
         let now = Instant::now();
         assert_eq!(backoff.pending(now), None);

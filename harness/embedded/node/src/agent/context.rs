@@ -1,4 +1,4 @@
-//! What the workers of all pods share.
+//! State shared by all pod workers.
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
@@ -54,13 +54,13 @@ pub struct Node {
     pub recorder: Recorder,
     pub actor: Actor,
     pub power: Power,
-    /// Held by whoever changes that.
+    /// Held while `power` is changed.
     pub(super) switching: tokio::sync::Mutex<()>,
-    /// Of the node's pods.
+    /// The workers of the node's pods.
     pub(super) workers: TaskTracker,
-    /// The containers that stand still because the node is frozen, by the runtime's names.
+    /// The containers that are paused because the node is frozen, by the runtime's names.
     pub(super) still: Mutex<BTreeSet<String>>,
-    /// What a node that is off has of its pods on its disk, by uid.
+    /// The pod state that a powered-off node keeps on its disk, by uid.
     pub(super) remains: Mutex<HashMap<String, Directory>>,
 }
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::fields::{self, NodeFacts};
 
-/// Where ConfigMaps, Secrets and Services of the pod's namespace come from.
+/// Looks up ConfigMaps, Secrets and Services of the pod's namespace.
 pub trait Lookup {
     fn config_map(&self, name: &str) -> Option<Object>;
     fn secret(&self, name: &str) -> Option<Object>;
@@ -177,7 +177,7 @@ pub fn expand(text: &str, known: impl Fn(&str) -> Option<String>) -> String {
     expanded
 }
 
-/// `NAME_SERVICE_HOST`, `NAME_SERVICE_PORT` and the links of Docker's days.
+/// `NAME_SERVICE_HOST`, `NAME_SERVICE_PORT` and the Docker link variables.
 fn service_variables(service: &Value, variables: &mut BTreeMap<String, String>) {
     let address = object::str_at(service, "/spec/clusterIP");
     if address.is_empty() || address == "None" {
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_unless_it_is_optional() {
+    fn missing_references_are_errors_unless_optional() {
         let from = |kind: &str, name: &str, key: &str, optional: bool| {
             let reference = json!({"name": name, "key": key, "optional": optional});
             environment(json!({"env": [{"name": "A", "valueFrom": {kind: reference}}]}))

@@ -6,16 +6,16 @@ use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
 use serde_json::Value;
 
-/// What only the node knows of a pod.
+/// Facts about a pod that only the node knows.
 #[derive(Clone, Debug)]
 pub struct NodeFacts {
     pub host_ip: IpAddr,
     pub pod_ip: Option<IpAddr>,
-    /// What the node can give: the value of limits that a container does not set.
+    /// The node's allocatable resources: the default for limits that a container does not set.
     pub allocatable: Value,
 }
 
-/// The value of a `fieldRef`, as the downward API gives it. `None` for what it does not know.
+/// The value of a `fieldRef`, as the downward API gives it. `None` for an unsupported path.
 pub fn field(pod: &Value, path: &str, facts: &NodeFacts) -> Option<String> {
     if let Some((map, key)) = subscript(path) {
         return Some(object::str_at(pod, &format!("/metadata/{map}/{}", escape(key))).to_owned());

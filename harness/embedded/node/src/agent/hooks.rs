@@ -24,7 +24,7 @@ impl Dialer for NodeDialer {
     }
 }
 
-/// Runs a hook's handler; what went wrong, if something did. The caller sets the deadline.
+/// Runs a hook's handler; the error is the failure message. The caller sets the deadline.
 pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Result<(), String> {
     if let Some(seconds) = object::int_at(handler, "/sleep/seconds") {
         tokio::time::sleep(Duration::from_secs(u64::try_from(seconds).unwrap_or(0))).await;
@@ -57,7 +57,7 @@ pub async fn post_start(worker: &mut Worker, index: usize, container: &Value) {
                 }
             }
         }
-        // Neither a pod that ends nor a container that has ended waits for its hook.
+        // Stop waiting for the hook when the pod is terminating or the container has exited.
         let ending = worker.removed || object::is_deleting(&worker.pod);
         if ending || worker.slots[index].running().is_none_or(|now| now.id != running.id) {
             return;

@@ -1,10 +1,11 @@
-//! Ids of users and groups that the cluster's user namespace lacks. The kernel calls them an invalid argument, and says no more.
+//! Detects user and group ids that are not mapped in the cluster's user namespace. The kernel only reports `EINVAL` for
+//! them.
 
 use std::fs;
 
 use crate::runtime::User;
 
-/// Refuses whom no process of this cluster can be; others it gives back.
+/// Returns the user unchanged, or an error if one of its ids is not mapped.
 pub fn check(user: User) -> Result<User, String> {
     let map = |file: &str| fs::read_to_string(file).unwrap_or_default();
     if lacks(&map("/proc/self/uid_map"), user.uid) {
@@ -18,12 +19,12 @@ pub fn check(user: User) -> Result<User, String> {
     }
 }
 
-/// What to say of an id that is not there; `of` is `user` or `group`.
+/// The error message for an unmapped id; `of` is `user` or `group`.
 pub fn missing(of: &str, id: u32) -> String {
     format!("this cluster has no {of} id {id}: start it as root, or choose an id below 60000")
 }
 
-/// Whether a map as user_namespaces(7) has it leaves an id out. One that cannot be read leaves out none.
+/// Whether an id map in the format of user_namespaces(7) lacks an id. An unreadable map lacks none.
 fn lacks(map: &str, id: u32) -> bool {
     let has = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);

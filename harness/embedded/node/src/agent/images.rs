@@ -11,7 +11,7 @@ use super::launch::NotStarted;
 use super::slot::Slot;
 use crate::image::ImageRecipe;
 
-/// When the image of a container will be on the node; `None` where it is there, or never will be.
+/// When the pull of a container's image will finish; `None` if the image is present or will never be pulled.
 pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
     let image = object::str_at(container, "/image");
     let is_pulled = object::str_at(container, "/imagePullPolicy") != "Never";
@@ -25,7 +25,7 @@ pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now
     there
 }
 
-/// Notes that the pod of a container had to wait for its image, and says so as a kubelet does.
+/// Records that a pod had to wait for its image, and returns the kubelet's `Pulled` message.
 fn pulled(node: &Node, pod: &Value, image: &str, took: Duration) -> String {
     let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
     let delay = Delay { kind: DelayKind::ImagePull, of: image.to_owned(), ms };
@@ -36,7 +36,7 @@ fn pulled(node: &Node, pod: &Value, image: &str, took: Duration) -> String {
     )
 }
 
-/// The recipe of a container's image, or what the container waits with. Says in events what a pull would say.
+/// The recipe of a container's image, or the container's waiting reason. Records the events of a pull.
 pub fn pull<'a>(
     node: &'a Node,
     pod: &Value,
@@ -85,7 +85,7 @@ pub fn pull<'a>(
     Err(NotStarted { reason: "ErrImagePull", message: missing })
 }
 
-/// What is wrong with the name of an image, in the words of its parser (distribution/reference).
+/// The parse error of an image name, worded as in distribution/reference.
 fn mistake(image: &str) -> Option<String> {
     let (name, digest) = image.split_once('@').map_or((image, None), |(name, digest)| (name, Some(digest)));
     let tagged = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
@@ -111,7 +111,7 @@ fn is_digest(digest: &str) -> bool {
     sum.is_some_and(|sum| sum.len() >= 32 && sum.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
-/// A container between two attempts to pull its image.
+/// Puts a container into `ImagePullBackOff` between two attempts to pull its image.
 pub fn back_off(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, cause: &str) {
     let image = object::str_at(container, "/image");
     let text = format!("Back-off pulling image \"{image}\"");

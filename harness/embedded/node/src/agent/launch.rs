@@ -1,4 +1,4 @@
-//! From the specification of a container to a running one.
+//! Starts a container from its specification.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -21,12 +21,12 @@ use super::{env, ids, mounts, security};
 use crate::image::{ImageRecipe, busybox};
 use crate::runtime::{ContainerConfig, Interaction, Limits, Mount, MountKind, Processes, RuntimeError, SyncObserver};
 
-/// Where a pod lives: its network and volumes.
+/// A pod's sandbox: its network and volumes.
 pub struct Sandbox {
     pub attachment: Attachment,
     pub volumes: Volumes,
     pub facts: NodeFacts,
-    /// Looks at its limits of storage, for as long as it is there.
+    /// The task that enforces the pod's storage limits; aborted when the sandbox is dropped.
     pub _storage: Option<AbortOnDropHandle<()>>,
 }
 
@@ -45,7 +45,7 @@ fn config_error(message: String) -> NotStarted {
     NotStarted { reason: "CreateContainerConfigError", message }
 }
 
-/// Starts a container and notes it in its slot: as running, or as ended when its program cannot be started.
+/// Starts a container and records it in its slot: as running, or as terminated when its program cannot be started.
 pub async fn start(
     node: &Node,
     pod: &Value,
@@ -87,7 +87,7 @@ pub async fn start(
     Ok(())
 }
 
-/// The end of a container whose program the runtime could not start, as containerd has it.
+/// The terminated state of a container whose program the runtime could not start, as containerd reports it.
 fn refused(message: String, container_id: &str) -> Terminated {
     Terminated {
         exit_code: 128,
@@ -166,7 +166,7 @@ fn assemble(
     })
 }
 
-/// Whether what the container syncs decides what one of its volumes keeps.
+/// Whether the container mounts a volume that keeps only synced data after a power loss.
 fn needs_syncs(container: &Value, volumes: &Volumes) -> bool {
     let mut names = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/name"));
     names.any(|name| volumes.get(name).is_some_and(|volume| volume.needs_syncs))
@@ -208,7 +208,7 @@ fn all_mounts(
     let source = termination_path(node, object::uid(pod), &slot.name, slot.restarts);
     let made = source.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&source, ""));
     made.and_then(|()| fs::set_permissions(&source, fs::Permissions::from_mode(0o666)))
-        .map_err(|error| format!("making the termination message's file: {error}"))?;
+        .map_err(|error| format!("creating the termination message file: {error}"))?;
     let target = match object::str_at(container, "/terminationMessagePath") {
         "" => "/dev/termination-log",
         path => path,
@@ -234,12 +234,13 @@ pub fn log_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBu
     node.directory_of(pod_uid).join("logs").join(container).join(format!("{run}.log"))
 }
 
-/// The termination message of one run of a container, where the kubelet has it: the mount tells whose a process is.
+/// The termination message file of one run of a container, at the kubelet's path: its mount identifies a process's
+/// container.
 pub fn termination_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBuf {
     node.directory_of(pod_uid).join("containers").join(container).join(run.to_string())
 }
 
-/// Whether containers have a program: of this machine they see `/usr`, whatever its search path is.
+/// Whether a program is available to containers. They see this machine's `/usr`, whatever its `PATH` is.
 fn is_installed(program: &str) -> bool {
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
         .iter()

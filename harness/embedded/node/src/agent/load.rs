@@ -1,5 +1,5 @@
-//! Pods that look busy. Their metrics say so, and what autoscalers do then is real; no processor is kept busy for it, which a
-//! machine that plays several nodes would not have.
+//! Simulated CPU load: pods' metrics report it and autoscalers really react, but no CPU is used. A machine that hosts
+//! several nodes would not have enough.
 
 use std::collections::BTreeMap;
 
@@ -10,18 +10,18 @@ use serde_json::Value;
 
 use super::NodeAgent;
 
-/// What pods with these labels use at least, those included that come later.
+/// The minimum CPU usage to report for pods with these labels, including pods created later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Load {
     pub namespace: String,
     pub labels: BTreeMap<String, String>,
-    /// Percent of the CPU that each container asks for.
+    /// Percent of each container's CPU request.
     pub percent: u32,
 }
 
 impl Load {
-    /// The CPU that a container of the pod uses at least, in billionths of a processor.
+    /// The minimum CPU usage of a container of the pod, in nanocores.
     fn cpu(&self, pod: &Value, container: &str) -> u128 {
         let labels = object::labels(pod);
         let is_meant = object::namespace(pod) == self.namespace
@@ -34,19 +34,19 @@ impl Load {
 }
 
 impl NodeAgent {
-    /// Lets pods look busy, under an id of the caller's; one with the same id is replaced.
+    /// Adds a simulated load under an id that the caller chooses; replaces one with the same id.
     pub fn load(&self, id: &str, load: Load) {
         self.loads.lock().insert(id.to_owned(), load);
         self.measure_now.notify_one();
     }
 
-    /// Shows what they really use again. A load that is not there is no error.
+    /// Removes a simulated load. Succeeds if there is none with this id.
     pub fn unload(&self, id: &str) {
         self.loads.lock().remove(id);
         self.measure_now.notify_one();
     }
 
-    /// The CPU that a container is to show at least, in billionths of a processor.
+    /// The minimum CPU usage to report for a container, in nanocores.
     pub(super) fn least_cpu(&self, pod: &Value, container: &str) -> u128 {
         self.loads.lock().values().map(|load| load.cpu(pod, container)).max().unwrap_or_default()
     }
@@ -58,7 +58,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_load_is_a_share_of_what_the_container_asks_for() {
+    fn a_load_is_a_share_of_the_cpu_request() {
         let load = Load { namespace: "shop".into(), labels: [("app".into(), "web".into())].into(), percent: 200 };
         let pod = |namespace: &str, app: &str| {
             let container = json!({"name": "c", "resources": {"requests": {"cpu": "100m"}}});

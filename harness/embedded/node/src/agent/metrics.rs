@@ -1,7 +1,7 @@
-//! What pods and nodes use, published as `metrics.k8s.io`: for `kubectl top` and for autoscalers.
+//! Resource usage of pods and nodes, published as `metrics.k8s.io` for `kubectl top` and autoscalers.
 //!
-//! Rules: kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline. In a cluster a metrics server asks the nodes;
-//! here the nodes write, where the definitions of these objects exist.
+//! Rules: kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline. In a real cluster a metrics server
+//! scrapes the nodes; here the nodes write the objects, if their custom resource definitions exist.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -19,10 +19,10 @@ use crate::runtime::Usage;
 /// `--metric-resolution` of the metrics server.
 const RESOLUTION: Duration = Duration::from_secs(15);
 
-/// CPU time over less than this says little.
+/// The shortest window that gives a meaningful CPU rate.
 const SHORTEST: Duration = Duration::from_secs(1);
 
-/// What was seen of a container, and when.
+/// A container's usage at one time.
 #[derive(Clone, Copy)]
 struct Sample {
     usage: Usage,
@@ -36,7 +36,7 @@ struct Running {
     since: DateTime<Utc>,
 }
 
-/// CPU in billionths of a processor, and memory in bytes.
+/// CPU in nanocores, and memory in bytes.
 #[derive(Clone, Copy, Default)]
 struct Rate {
     cpu: u128,
@@ -44,7 +44,7 @@ struct Rate {
 }
 
 impl Rate {
-    /// Over the time since the sample before, or since the container's start.
+    /// The rate since the previous sample, or since the container's start.
     fn of(now: Sample, before: Option<Sample>, since: DateTime<Utc>) -> Option<Self> {
         let before = before.unwrap_or(Sample { usage: Usage::default(), at: since });
         let window = (now.at - before.at).to_std().ok().filter(|window| *window >= SHORTEST)?;
@@ -137,12 +137,12 @@ impl NodeAgent {
         found.collect()
     }
 
-    /// Removes what was published of pods and nodes that are gone.
+    /// Deletes the metrics of pods and nodes that are gone.
     fn withdraw(&self, resource: &GroupResource, stays: impl Fn(&ObjectKey) -> bool) {
         let api = &self.machine.api;
         let (known, _) = api.list(resource, None);
         for gone in known.iter().filter(|object| !stays(&ObjectKey::of(object))) {
-            // One that is gone by now is as wanted.
+            // It may already be deleted.
             let (namespace, name) = (object::namespace(gone), object::name(gone));
             let _ = api.delete(&Actor::system("metrics-server"), resource, namespace, name, &DeleteOptions::now(gone));
         }
@@ -177,7 +177,7 @@ fn write(
         }
         let mut object = json!({"apiVersion": "metrics.k8s.io/v1beta1", "kind": kind, "metadata": metadata});
         set(&mut object);
-        // The pod's namespace may be going away.
+        // The pod's namespace may be terminating.
         let _ = api.create(&actor, resource, &key.namespace, object);
     }
 }

@@ -1,22 +1,23 @@
-//! The kubelet: pods from watches to processes and back to status.
+//! The kubelet: watches pods, runs them as processes and reports their status.
 //!
-//! - [`worker`]: one task per pod; `sync`: what it starts; `stop`: how it ends; `launch`: one container
-//! - [`status`]: the pod's status, a pure function; [`slot`]: what is known of each container
-//! - [`pulls`]: how long images take to come to a node; [`speed`]: how quickly nodes start pods
+//! - [`worker`]: one task per pod; `sync`: starts it; `stop`: terminates it; `launch`: starts one container
+//! - [`status`]: the pod's status, a pure function; [`slot`]: the state of each container
+//! - [`pulls`]: how long image pulls take; [`speed`]: how quickly nodes start pods
 //! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `images`: the parts of a container's configuration
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
-//! - [`power`], `switch`, `harm`: nodes that are stopped, frozen, disconnected and brought back, containers that are held down
-//! - `metrics`: what pods and nodes use; [`mod@load`]: pods that look busy
+//! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are
+//!   held down
+//! - `metrics`: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
-//! - [`context`], [`network`]: what the agent is given
+//! - [`context`], [`network`]: the kubelet's dependencies
 
 mod access;
 mod backoff;
 pub mod context;
 mod env;
+mod faults;
 mod fields;
-mod harm;
 mod hooks;
 mod ids;
 mod images;
@@ -64,7 +65,7 @@ pub struct NodeAgent {
     nodes: Arc<HashMap<String, Arc<Node>>>,
     pods: Arc<Mutex<HashMap<ObjectKey, Entry>>>,
     workers: TaskTracker,
-    /// By ids of those who asked for them.
+    /// Simulated loads, by the ids that callers chose.
     loads: Arc<Mutex<HashMap<String, Load>>>,
     measure_now: Arc<Notify>,
 }
@@ -91,8 +92,8 @@ impl NodeAgent {
         }
     }
 
-    /// Runs pods until `shutdown`. Containers are not stopped then: they end with this process's PID namespace, or by
-    /// [`NodeAgent::stop`].
+    /// Runs pods until `shutdown`. Containers are not stopped then: they are terminated with this process's PID
+    /// namespace, or by [`NodeAgent::stop`].
     pub async fn run(&self, shutdown: CancellationToken) {
         let follow = async {
             tokio::join!(
@@ -111,7 +112,7 @@ impl NodeAgent {
         }
     }
 
-    /// Ends every pod at once and waits until nothing of them is left.
+    /// Terminates every pod immediately and waits until all are cleaned up.
     pub async fn stop(&self) {
         for entry in self.pods.lock().values() {
             let _ = entry.inbox.send(Message::Removed);
@@ -153,7 +154,7 @@ impl NodeAgent {
         answer.await.map_err(|_| gone())?
     }
 
-    /// Every pod and every change of one, for as long as this runs.
+    /// Watches all pods and delivers their changes, for as long as this runs.
     async fn follow_pods(&self) {
         loop {
             let (pods, revision) = self.machine.api.list(&PODS, None);
@@ -180,11 +181,11 @@ impl NodeAgent {
         }
     }
 
-    /// Tells pods when an object that their volumes or environments use has changed.
+    /// Notifies pods when an object that their volumes or environments use has changed.
     async fn follow_sources(&self, resource: GroupResource) {
         loop {
             let (_, revision) = self.machine.api.list(&resource, None);
-            // What changed while nobody watched is not told one by one.
+            // Changes between two watches are missed, so notify every pod.
             for entry in self.pods.lock().values() {
                 let _ = entry.inbox.send(Message::Sources);
             }
@@ -202,8 +203,8 @@ impl NodeAgent {
         }
     }
 
-    /// Tells pods that wait for a volume what becomes of nodes that are not ready: others may take the volumes of one that is deleted
-    /// or declared out of service.
+    /// Wakes pods that wait for a volume when an unready node changes: the volumes of a deleted or out-of-service node
+    /// can be attached elsewhere.
     async fn follow_nodes(&self) {
         loop {
             let (_, revision) = self.machine.api.list(&NODES, None);
@@ -227,7 +228,7 @@ impl NodeAgent {
         let key = ObjectKey::of(&pod);
         if let Some(entry) = pods.get_mut(&key) {
             if entry.uid == object::uid(&pod) {
-                // Of what may name others, only ephemeral containers come later.
+                // After creation, only ephemeral containers can add references.
                 if !object::list_at(&pod, "/spec/ephemeralContainers").is_empty() {
                     entry.references = References::of(&pod);
                 }
@@ -236,7 +237,7 @@ impl NodeAgent {
             }
             let _ = entry.inbox.send(Message::Removed);
         }
-        // Whoever brings the node back looks at all its pods.
+        // All pods of the node are delivered when it boots again.
         if node.power.phase() == Phase::Off {
             return;
         }
@@ -274,7 +275,7 @@ impl NodeAgent {
         });
     }
 
-    /// What is known of the containers of a pod.
+    /// The state of a pod's containers.
     fn directory(&self, pod: &serde_json::Value) -> Result<Directory, Status> {
         let entry = self.pods.lock().get(&ObjectKey::of(pod)).map(|entry| entry.directory.clone());
         let host = object::str_at(pod, "/spec/nodeName");

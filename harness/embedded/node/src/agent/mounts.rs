@@ -1,4 +1,4 @@
-//! What a container mounts: its volumes, the pod's own files, and the files of its image.
+//! The mounts of a container: its volumes, the pod's own files, and the files of its image.
 
 use std::fs;
 use std::io;

@@ -1,4 +1,4 @@
-//! What the kubelet needs of the pod network.
+//! The kubelet's interface to the pod network.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -23,7 +23,7 @@ pub trait PodNetwork: Send + Sync {
     /// The namespace of all nodes, for pods with `hostNetwork`.
     fn host_namespace(&self) -> PathBuf;
 
-    /// A pod that is not attached is no error.
+    /// Detaches a pod. Succeeds if it is not attached.
     async fn detach(&self, pod_uid: &str) -> Result<(), String>;
 
     /// A connection from the node's side, for probes. The caller sets the deadline.

@@ -1,15 +1,15 @@
-//! Whether a node runs, is off its network, stands still or is off, and what that means for work in progress.
+//! The power state of a node (on, disconnected, frozen or off) and its effect on work in progress.
 
 use tokio::sync::watch;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     On,
-    /// Everything runs on, but the kubelet hears nothing of the API, and the API nothing of it.
+    /// Everything keeps running, but the kubelet cannot reach the API server.
     Disconnected,
-    /// Nothing moves, and nothing is lost.
+    /// Everything is paused, and no state is lost.
     Frozen,
-    /// Nothing runs, and what only memory held is lost.
+    /// Nothing runs, and in-memory state is lost.
     Off,
 }
 
@@ -29,7 +29,7 @@ pub struct Power {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct State {
     phase: Phase,
-    /// Counts how often the node was started. Work of an earlier life does not go on.
+    /// The number of reboots. Work from before a reboot is not resumed.
     life: u64,
 }
 
@@ -63,7 +63,7 @@ impl Power {
         let _ = self.state.subscribe().wait_for(|state| matches!(state.phase, Phase::On | Phase::Off)).await;
     }
 
-    /// Waits while the node is frozen. Whether it runs then.
+    /// Waits while the node is frozen. Returns whether it is running afterwards.
     pub async fn awake(&self) -> bool {
         let mut states = self.state.subscribe();
         // The sender is `self`, so there is always a value to come.
@@ -76,13 +76,13 @@ impl Power {
         let _ = self.state.subscribe().wait_for(|state| !state.phase.runs()).await;
     }
 
-    /// Does work only while the node runs: it rests while the node is frozen, and is dropped once the node has been
-    /// off, which gives `None`.
+    /// Polls `work` only while the node runs: it is paused while the node is frozen, and dropped once the node has been
+    /// off, which returns `None`.
     pub async fn drive<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         self.drive_while(Phase::runs, work).await
     }
 
-    /// As [`Power::drive`], for work that is done with the API: it also rests while the node is disconnected.
+    /// As [`Power::drive`], for work that uses the API: it is also paused while the node is disconnected.
     pub async fn drive_connected<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         self.drive_while(|phase| phase == Phase::On, work).await
     }
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn work_rests_while_the_node_is_frozen_and_then_goes_on() {
+    async fn work_pauses_while_the_node_is_frozen() {
         let power = Arc::new(Power::default());
         let driver = power.clone();
         let work = tokio::spawn(async move {
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn work_of_an_earlier_life_does_not_go_on() {
+    async fn work_is_not_resumed_after_a_reboot() {
         let power = Arc::new(Power::default());
         let driver = power.clone();
         let work = tokio::spawn(async move { driver.drive(sleep(Duration::from_secs(1))).await });
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn whoever_waits_is_told() {
+    async fn waiters_see_phase_changes() {
         let power = Power::default();
         assert!(power.awake().await);
         assert!(timeout(Duration::from_secs(1), power.interrupted()).await.is_err());

@@ -1,5 +1,5 @@
-//! How long images take to come to a node. The first container of a node that needs one waits for it, and whoever needs the same
-//! meanwhile waits with it; afterwards it is there.
+//! Simulated image pull times. The first container on a node that needs an image waits for the pull, as do others that
+//! need it meanwhile; afterwards it is present.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -13,12 +13,12 @@ const SHORTEST: Duration = Duration::from_millis(500);
 /// The images on the nodes of a cluster.
 #[derive(Debug, Default)]
 pub struct Pulls {
-    /// The longest time that an image takes; zero has all images on all nodes.
+    /// The longest pull time; with zero all images are present on all nodes.
     longest: Duration,
     draw: Draw,
-    /// Hears of pods that waited.
+    /// Records the pods that waited.
     pub met: MetDelays,
-    /// When each image is there, by node and image.
+    /// When each pull finishes, by node and image.
     there: Mutex<HashMap<(String, String), Instant>>,
 }
 
@@ -27,7 +27,7 @@ impl Pulls {
         Self { longest, draw, met, there: Mutex::default() }
     }
 
-    /// Asks for an image at this time: when it will be on the node; `None` where it is there.
+    /// Requests an image at this time. Returns when its pull finishes; `None` if it is present.
     pub fn ask(&self, node: &str, image: &str, now: Instant) -> Option<Instant> {
         if self.longest.is_zero() {
             return None;

@@ -1,4 +1,4 @@
-//! The ConfigMaps, Secrets and claims that a pod names: changes of others are not its business.
+//! The ConfigMaps, Secrets and claims that a pod references; changes of other objects do not affect it.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,4 @@
-//! Security contexts: whom a container runs as, and what it may do.
+//! Security contexts: the user that a container runs as, and its privileges.
 
 use embedded_apimachinery::object;
 use serde_json::Value;
@@ -66,14 +66,14 @@ pub fn forbids_new_privileges(container: &Value) -> bool {
     container.pointer("/securityContext/allowPrivilegeEscalation").and_then(Value::as_bool) == Some(false)
 }
 
-/// Whether the runtime's default profile of system calls applies. A profile of the node's own (`Localhost`) is not known
-/// here: the default one is the nearest to it.
+/// Whether the runtime's default seccomp profile applies. `Localhost` profiles are not supported and fall back to the
+/// default one.
 pub fn wants_seccomp(pod: &Value, container: &Value) -> bool {
     let profile = setting(pod, container, "seccompProfile").map(|profile| object::str_at(profile, "/type"));
     matches!(profile, Some("RuntimeDefault" | "Localhost")) && !is_privileged(container)
 }
 
-/// Kernel settings of the pod. Those of the node's network are not a pod's to change.
+/// The pod's sysctls, without `net.*` for a pod with `hostNetwork`.
 pub fn sysctls(pod: &Value) -> Vec<(String, String)> {
     let host_network = object::bool_at(pod, "/spec/hostNetwork");
     let pair = |entry: &Value| (object::str_at(entry, "/name").to_owned(), object::str_at(entry, "/value").to_owned());
@@ -85,8 +85,8 @@ pub fn has_read_only_root(container: &Value) -> bool {
     object::bool_at(container, "/securityContext/readOnlyRootFilesystem")
 }
 
-/// The primary group of a user that all images of Debian have. Which others there are, and in which groups, differs from machine
-/// to machine, and a pod must not.
+/// The primary group of a user that all Debian images have. Other users and their groups differ between machines, and
+/// pods must not depend on that.
 pub fn primary_gid(uid: u32) -> Option<u32> {
     if !is_everywhere(uid) {
         return None;

@@ -1,4 +1,4 @@
-//! What a node knows of each container of a pod.
+//! The kubelet's state for each container of a pod.
 
 use std::time::Instant;
 
@@ -12,7 +12,7 @@ use crate::runtime::{Exit, User};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Runs to its end before what follows it.
+    /// Runs to completion before the next container starts.
     Init,
     /// An init container that keeps running (`restartPolicy: Always`).
     Sidecar,
@@ -26,23 +26,23 @@ pub struct Slot {
     pub role: Role,
     pub restarts: u32,
     pub state: State,
-    /// How the run before the present one ended.
+    /// The termination of the previous run.
     pub last: Option<Terminated>,
-    /// Of the present or last run; empty before the first.
+    /// The container id of the current or last run; empty before the first.
     pub container_id: String,
     pub image_id: String,
     pub user: Option<User>,
-    /// What the readiness probe says; true without one as soon as the container has started.
+    /// The readiness probe's result; without a probe, true as soon as the container has started.
     pub ready: bool,
     /// Whether the startup probe has succeeded; without one, whether the container runs.
     pub started: bool,
     pub backoff: Backoff,
     pub image_backoff: Backoff,
-    /// Since when it waits for its image to come to the node.
+    /// Since when the container has been waiting for its image pull.
     pub pulls_since: Option<Instant>,
-    /// Kept down from outside.
+    /// Set while a fault holds the container down.
     pub held: bool,
-    /// An init container that has done its part does it again: the pod has lost its network since.
+    /// Set for a completed init container that must run again because the pod has lost its network.
     pub again: bool,
 }
 
@@ -103,7 +103,7 @@ impl Slot {
         }
     }
 
-    /// How the newest run that has ended did so.
+    /// The termination of the latest run; `None` while the container runs.
     pub fn ended(&self) -> Option<&Terminated> {
         match &self.state {
             State::Terminated(terminated) => Some(terminated),
@@ -112,7 +112,7 @@ impl Slot {
         }
     }
 
-    /// Whether it ran and ended well.
+    /// Whether the latest run exited with code 0.
     pub fn succeeded(&self) -> bool {
         self.ended().is_some_and(|ended| ended.exit_code == 0)
     }
@@ -124,7 +124,7 @@ impl Slot {
         self.state = State::Waiting { reason: reason.into(), message: message.into() };
     }
 
-    /// Whether what follows an init container may start.
+    /// Whether the containers after this one may start.
     pub fn lets_pass(&self) -> bool {
         match self.role {
             Role::Init => !self.again && matches!(&self.state, State::Terminated(ended) if ended.exit_code == 0),
@@ -161,8 +161,8 @@ pub fn of_pod(pod: &Value) -> Vec<Slot> {
     first.chain(main).collect()
 }
 
-/// What a kubelet finds of a pod's containers after its machine was off: what ran has ended, nobody knows how
-/// (containerd's `unknownExitCode`), and the waits between restarts are forgotten.
+/// Updates a pod's containers after a reboot of its node: running ones are terminated with an unknown cause
+/// (containerd's `unknownExitCode`), and back-offs are reset.
 pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
     for slot in slots.iter_mut() {
         if let State::Running(run) = &slot.state {
@@ -181,7 +181,7 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
         slot.backoff.reset();
         slot.image_backoff.reset();
     }
-    // A pod that goes on begins from its beginning (`computePodActions`, pkg/kubelet/kuberuntime).
+    // A pod that keeps running starts over with its init containers (`computePodActions`, pkg/kubelet/kuberuntime).
     let goes_on = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
     if slots.iter().any(|slot| slot.role == Role::Main && goes_on(slot)) {
         let done = |slot: &&mut Slot| slot.role == Role::Init && slot.lets_pass();

@@ -1,24 +1,25 @@
-//! How quickly nodes start pods. Each node has a speed of its own, so that pods that are made at the same time start in an order that
-//! depends on where they run.
+//! How quickly nodes start pods. Each node has its own speed, so that pods created at the same time start in an order
+//! that depends on where they run.
 
 use std::time::Duration;
 
 use embedded_apimachinery::delays::Draw;
 
-/// A kubelet looks at this interval whether the volumes of a new pod are mounted, and every pod has one for its service account
+/// A kubelet checks at this interval whether the volumes of a new pod are mounted, and every pod has one for its
+/// service account
 /// (`podAttachAndMountRetryInterval`, pkg/kubelet/volumemanager).
 const SHORTEST: Duration = Duration::from_millis(300);
 
 /// The speeds of the nodes of a cluster.
 #[derive(Debug, Default)]
 pub struct Speeds {
-    /// What the slowest node takes to begin with a pod; with zero all begin at once.
+    /// The start delay of the slowest node; with zero all pods start at once.
     pub longest: Duration,
     pub draw: Draw,
 }
 
 impl Speeds {
-    /// The time from a pod's arrival on this node until its network and volumes are made.
+    /// The time from a pod's arrival on this node until its network and volumes are set up.
     pub fn start_delay(&self, node: &str) -> Duration {
         self.draw.evenly(&format!("start {node}"), SHORTEST.min(self.longest), self.longest)
     }

@@ -1,4 +1,4 @@
-//! Ending containers: hooks, SIGTERM, and SIGKILL when the grace period is over.
+//! Terminating containers: hooks, SIGTERM, and SIGKILL when the grace period is over.
 
 use std::time::{Duration, Instant};
 
@@ -20,8 +20,8 @@ use crate::probe::ProbeTarget;
 const LEAST_GRACE: Duration = Duration::from_secs(2);
 
 impl Worker {
-    /// Ends one container, with its `preStop` hook, in the background; its end is reported as any other. `grace` is in
-    /// seconds, by default the pod's.
+    /// Terminates one container, with its `preStop` hook, in the background; its exit is reported like any other.
+    /// `grace` is in seconds, by default the pod's.
     pub(super) fn stop_container(&self, name: &str, grace: Option<i64>) {
         let Some(running) = self.slots.iter().find(|slot| slot.name == name).and_then(Slot::running).cloned() else {
             return;
@@ -43,11 +43,11 @@ impl Worker {
         tokio::spawn(async move { node.power.drive(stop).await });
     }
 
-    /// Ends the whole pod: main containers first, then sidecars, last first; then network and volumes. A pod whose node
-    /// loses its power meanwhile is left as it is.
+    /// Terminates the whole pod: main containers first, then sidecars in reverse order; then network and volumes. A pod
+    /// whose node loses power meanwhile is left as it is.
     pub(super) async fn terminate(&mut self) {
         let begun = Instant::now();
-        // Marks that others made (of a disruption) take their place among the conditions while all still runs.
+        // Puts conditions that others set (for a disruption) in order while all containers still run.
         self.publish();
         let mains: Vec<String> = self.running(|slot| !matches!(slot.role, Role::Sidecar));
         self.stop_all(mains, begun).await;
@@ -82,7 +82,7 @@ impl Worker {
         let Some(asked) = object::int_at(&self.pod, "/metadata/deletionGracePeriodSeconds") else {
             return begun + seconds(own);
         };
-        // The deadline counts from the request, which may have come again with a shorter period.
+        // The deadline counts from the delete request, which may have been repeated with a shorter period.
         let ends = object::deletion_timestamp(&self.pod).and_then(timestamp::parse);
         let left = ends.and_then(|ends| (ends - chrono::Utc::now()).to_std().ok()).unwrap_or(Duration::ZERO);
         (begun + seconds(asked)).min(Instant::now() + left + Duration::from_secs(1))
@@ -132,12 +132,12 @@ impl Worker {
         self.slots.iter().any(|slot| slot.name == name && slot.running().is_some())
     }
 
-    /// The same as ever, but a container that ends now stays ended.
+    /// Handles a message as usual; a container that exits now is not restarted.
     async fn take_while_stopping(&mut self, message: Message) {
         Box::pin(self.take(message)).await;
     }
 
-    /// Nothing survives SIGKILL: only the exits are missing.
+    /// Waits for the exits of containers that were sent SIGKILL.
     async fn await_exits(&mut self, names: &[String]) {
         for name in names {
             let Some(running) = self.slots.iter().find(|slot| slot.name == *name).and_then(Slot::running).cloned()
@@ -158,7 +158,7 @@ impl Worker {
         }
     }
 
-    /// The `preStop` hooks of these containers, side by side.
+    /// Runs the `preStop` hooks of these containers concurrently.
     fn pre_stop(&self, names: &[String]) -> impl Future<Output = ()> + Send + 'static {
         let machine = self.node.machine.clone();
         let node = self.node.clone();
@@ -218,7 +218,7 @@ impl Worker {
         Next::Finished
     }
 
-    /// Volumes of the pod's own, logs and termination messages.
+    /// Removes the pod's own volumes, logs and termination messages.
     pub(super) fn remove_files(&self) {
         remove_files(&self.node, object::uid(&self.pod));
     }

@@ -22,7 +22,7 @@ use super::worker::Message;
 /// `status.reason` of an evicted pod, and the reason of the event about it.
 pub const EVICTED: &str = "Evicted";
 
-/// How long an evicted pod may take to end, in seconds.
+/// The grace period of an evicted pod, in seconds.
 pub const GRACE: i64 = 1;
 
 /// How often a kubelet measures.
@@ -30,12 +30,12 @@ const INTERVAL: Duration = Duration::from_secs(10);
 
 const RESOURCE: &str = "ephemeral-storage";
 
-/// What a pod takes of its node's disk, in bytes.
+/// A pod's usage of its node's disk, in bytes.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// Of each `emptyDir` that is not in memory.
+    /// The usage of each `emptyDir` that is not in memory.
     volumes: HashMap<String, u64>,
-    /// Of each container: its logs and what it wrote outside of volumes.
+    /// The usage of each container: its logs and what it wrote outside of volumes.
     containers: HashMap<String, u64>,
 }
 
@@ -69,7 +69,7 @@ fn size_limit(volume: &Value) -> Option<Quantity> {
     Quantity::parse(object::str_at(volume, "/emptyDir/sizeLimit")).filter(|limit| limit.milli() > 0)
 }
 
-/// Which limit the pod exceeds, as its status tells it.
+/// The eviction message for the first limit that the pod exceeds.
 fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
     let over = |used: u64, limit: &Quantity| i128::from(used) > limit.value();
     for volume in object::list_at(pod, "/spec/volumes") {
@@ -92,7 +92,7 @@ fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
     })
 }
 
-/// Asks `du`, which follows no links and bears trees of any depth: pods may have made them.
+/// Measures with `du`, which follows no symlinks and handles trees of any depth: pods control the content.
 async fn measure(node: &Node, pod: &Value) -> io::Result<Usage> {
     let uid = object::uid(pod);
     let directory = node.directory_of(uid);
@@ -116,7 +116,7 @@ async fn measure(node: &Node, pod: &Value) -> io::Result<Usage> {
     }
     let mut du = tokio::process::Command::new("du");
     du.args(["--summarize", "--one-file-system", "--block-size=1", "--"]).args(paths);
-    // What vanishes meanwhile is complained of, and counts as nothing.
+    // `du` warns about files that vanish meanwhile; they count as zero.
     let output = du.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).output().await?;
     let mut usage = Usage::default();
     for (bytes, path) in String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.split_once('\t')) {

@@ -1,6 +1,6 @@
 //! Stopping, freezing, disconnecting and returning nodes.
 //!
-//! What pods send and receive is not stopped here: whoever switches a node silences its traffic first.
+//! Pod traffic is not blocked here: the caller cuts a node's traffic before switching it.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::power::{Phase, Power};
 use super::volumes::synced::{SyncedFiles, WRITE_BACK};
 
 impl NodeAgent {
-    /// The power of a node, for what else depends on it.
+    /// The power state of a node, for other components that depend on it.
     ///
     /// # Errors
     /// There is no such node.
@@ -22,8 +22,8 @@ impl NodeAgent {
         self.node(node).map(|node| &node.power)
     }
 
-    /// Takes the power from a node: its containers are dead when this returns, its kubelet does nothing any more, and
-    /// persistent volumes have lost what was not on their disks. Again is no error.
+    /// Powers off a node. When this returns, its containers are dead, its kubelet has stopped, and persistent volumes
+    /// have lost their unsynced data. Idempotent.
     ///
     /// # Errors
     /// There is no such node.
@@ -35,7 +35,7 @@ impl NodeAgent {
         }
         self.with_synced(SyncedFiles::note_written_through).await;
         {
-            // From here on no pod is taken in.
+            // From here on the node accepts no pods.
             let mut pods = self.pods.lock();
             node.power.switch(Phase::Off);
             pods.retain(|_, entry| entry.node != name);
@@ -49,7 +49,7 @@ impl NodeAgent {
         Ok(())
     }
 
-    /// Lets what was written reach the disks, as Linux does by itself, for as long as this runs.
+    /// Periodically writes data back to the disks, as Linux does, for as long as this runs.
     pub(super) async fn write_back(&self) {
         let mut ticks = tokio::time::interval(WRITE_BACK);
         loop {
@@ -58,7 +58,7 @@ impl NodeAgent {
         }
     }
 
-    /// Does with files what may block.
+    /// Runs blocking work on the synced files.
     async fn with_synced(&self, work: impl FnOnce(&SyncedFiles) + Send + 'static) {
         let synced = self.machine.synced.clone();
         if let Err(error) = tokio::task::spawn_blocking(move || work(&synced)).await {
@@ -66,17 +66,17 @@ impl NodeAgent {
         }
     }
 
-    /// Lets everything on a node stand still: containers and kubelet. Again is no error.
+    /// Freezes a node's containers and kubelet. Idempotent.
     ///
     /// # Errors
-    /// There is no such node, it is off or disconnected, or a container goes on; then the others do so again.
+    /// There is no such node, it is off or disconnected, or a container cannot be frozen; then the others are thawed.
     pub async fn freeze_node(&self, name: &str) -> Result<(), String> {
         let node = self.node(name)?;
         let _switching = node.switching.lock().await;
         if !matches!(node.power.phase(), Phase::On | Phase::Frozen) {
             return Err(format!("{name} is stopped or disconnected"));
         }
-        // First the kubelet: what it is just starting stands still by its own doing.
+        // The kubelet first: it freezes the containers that it is just starting.
         node.power.switch(Phase::Frozen);
         let (runtime, containers) = (&self.machine.runtime, self.containers_of(name));
         node.still.lock().extend(containers.iter().cloned());
@@ -90,7 +90,7 @@ impl NodeAgent {
         }
     }
 
-    /// Lets a node run on without the API: its kubelet keeps the pods that it has. Again is no error.
+    /// Disconnects a node from the API server; its kubelet keeps running its pods. Idempotent.
     ///
     /// # Errors
     /// There is no such node, or it does not run.
@@ -98,19 +98,19 @@ impl NodeAgent {
         let node = self.node(name)?;
         let _switching = node.switching.lock().await;
         if !node.power.phase().runs() {
-            return Err(format!("{name} does not run"));
+            return Err(format!("{name} is not running"));
         }
         node.recorder.mute(true);
         node.power.switch(Phase::Disconnected);
         Ok(())
     }
 
-    /// Brings a node back: one that is frozen goes on where it stood, one that is off starts as a machine does, and its
-    /// pods are started anew or, where they are gone from the API, forgotten. One that was disconnected hears what it has
-    /// missed. A node that is on is no error.
+    /// Brings a node back. A frozen node resumes. A powered-off node boots, and its pods are restarted or, if they were
+    /// deleted from the API, cleaned up. A disconnected node catches up on missed changes. Succeeds for a node that is
+    /// on.
     ///
     /// # Errors
-    /// There is no such node, or a container does not go on.
+    /// There is no such node, or a container cannot be thawed.
     pub async fn return_node(&self, name: &str) -> Result<(), String> {
         let node = self.node(name)?;
         let _switching = node.switching.lock().await;
@@ -131,10 +131,10 @@ impl NodeAgent {
 
     async fn thaw(&self, node: &Node) -> Result<(), String> {
         let runtime = &self.machine.runtime;
-        // Also those whose pods were deleted by force meanwhile: they go on until the kubelet has heard of it.
+        // Includes containers whose pods were force-deleted meanwhile: they run until the kubelet sees the deletion.
         let still = std::mem::take(&mut *node.still.lock());
         let thawed = join_all(still.iter().map(|id| runtime.thaw(id))).await;
-        // The kubelet goes on whatever came of that: it alone can restart what does not.
+        // The kubelet resumes even after errors: only it can restart containers that did not thaw.
         node.power.switch(Phase::On);
         thawed.into_iter().find_map(Result::err).map_or(Ok(()), |error| Err(error.to_string()))
     }
@@ -142,13 +142,13 @@ impl NodeAgent {
     async fn boot(&self, node: &Node) {
         let known: Vec<String> = node.remains.lock().keys().cloned().collect();
         for uid in known {
-            // The networks that its pods had went with the power.
+            // The pods' networks were lost with the power.
             if let Err(error) = self.machine.network.detach(&uid).await {
                 tracing::warn!("network of pod {uid}: {error}");
             }
         }
         {
-            // No change of a pod is told to anybody between the list and the last delivery.
+            // The lock keeps pod changes from being delivered between the list and the last delivery.
             let mut pods = self.pods.lock();
             node.power.switch(Phase::On);
             let (all, _) = self.machine.api.list(&PODS, None);

@@ -1,4 +1,4 @@
-//! Bringing a pod to what it asks for: network, volumes, init containers in their order, then the others.
+//! Reconciles a pod with its specification: network, volumes, init containers in their order, then the others.
 
 use std::time::{Duration, Instant};
 
@@ -22,8 +22,8 @@ use super::volumes::{self, Volumes};
 use super::worker::{Message, Next, Worker};
 use crate::probe::{self, ProbeTarget};
 
-/// How long to wait before another attempt to start a container that lacks something. What it most often lacks, a
-/// ConfigMap or a Secret, wakes its pod when it comes.
+/// How long to wait before retrying a container that could not be started. The most common cause, a missing ConfigMap
+/// or Secret, also wakes the pod when that object is created.
 const RETRY: Duration = Duration::from_secs(10);
 
 /// The first wait before another attempt to mount volumes or to join the network, and how often it doubles, up to about
@@ -31,12 +31,12 @@ const RETRY: Duration = Duration::from_secs(10);
 const FIRST_RETRY: Duration = Duration::from_millis(500);
 const DOUBLINGS: u32 = 8;
 
-/// A kubelet's volume manager looks at this interval whether all is gone, and only then does the object go. Until then
-/// the pod is seen as Succeeded or Failed, which is what the replacement of some pods waits for.
+/// A kubelet's volume manager checks at this interval whether everything is unmounted, and only then is the object
+/// deleted. Until then the pod is seen as Succeeded or Failed, which the replacement of some pods waits for.
 const LAST_LOOK: Duration = Duration::from_millis(100);
 
 impl Worker {
-    /// One look at the pod: starts what is to be started, ends what is to be ended.
+    /// Syncs the pod once: starts and terminates containers as needed.
     pub(super) async fn sync(&mut self) -> Next {
         if self.settled.is_some() {
             return self.settle();
@@ -61,7 +61,7 @@ impl Worker {
                 return Next::Wait;
             }
             if let Some(time) = self.image_awaited(&name) {
-                // The containers behind it start after it, and their images come after its own.
+                // Later containers start after this one, and their images are pulled after its image.
                 later(time);
                 break;
             }
@@ -80,11 +80,11 @@ impl Worker {
 
     async fn end(&mut self) -> Next {
         self.terminate().await;
-        // It was not ended when the node has lost its power over it.
+        // Termination did not finish if the node lost power during it.
         if self.settled.is_some() { self.settle() } else { Next::Wait }
     }
 
-    /// After the end: the object goes when somebody wants that, but its last status is shown for a moment.
+    /// After termination: deletes the object if that was requested, after showing its last status for a moment.
     fn settle(&mut self) -> Next {
         if self.removed {
             self.remove_files();
@@ -107,13 +107,13 @@ impl Worker {
         Some(Instant::now() + left)
     }
 
-    /// Network and volumes, once.
+    /// Sets up the pod's network and volumes, once.
     async fn make_sandbox(&mut self) -> Result<(), Next> {
         if self.sandbox.is_some() {
             return Ok(());
         }
         if self.node.power.phase() == Phase::Disconnected {
-            // What a pod starts with comes from the API.
+            // Starting a pod needs objects from the API.
             self.unheard = true;
             return Err(Next::Wait);
         }
@@ -123,12 +123,12 @@ impl Worker {
         let uid = object::uid(&self.pod).to_owned();
         if volumes::await_binding(self.node.machine.api.as_ref(), &self.pod) {
             self.publish();
-            // The claim's change brings the pod back here.
+            // A change of the claim triggers another sync.
             return Err(Next::Wait);
         }
         if let Err(until) = self.attach_volumes() {
             self.publish();
-            // Whoever frees the volume before brings the pod back here.
+            // Releasing the volume earlier triggers another sync.
             return Err(until.map_or(Next::Wait, Next::At));
         }
         let mut volumes = Volumes::new(&self.node, &self.pod);
@@ -163,7 +163,7 @@ impl Worker {
         }
     }
 
-    /// Gets the volumes that one node can have at a time. While another has one, the error is when to try again, if that is known.
+    /// Attaches the pod's exclusive volumes. If one is in use elsewhere, the error is when to retry, if known.
     fn attach_volumes(&self) -> Result<(), Option<Instant>> {
         let machine = &self.node.machine;
         let api = machine.api.as_ref();
@@ -201,8 +201,8 @@ impl Worker {
         self.sandbox = Some(sandbox);
     }
 
-    /// The containers that may run now, in order: those before the first init container that has not done its part, and
-    /// that one; all of them once there is none.
+    /// The containers that may run now, in order: those up to and including the first incomplete init container; all of
+    /// them once there is none.
     fn due(&self) -> Vec<String> {
         let mut due = Vec::new();
         for slot in self.slots.iter().filter(|slot| matches!(slot.role, Role::Init | Role::Sidecar)) {
@@ -220,7 +220,7 @@ impl Worker {
         self.slots.iter().any(|slot| slot.role == Role::Main && (slot.running().is_some() || slot.ended().is_some()))
     }
 
-    /// When the image of a container that has never run comes to the node, where it is not there.
+    /// When the pending image pull of a container that has never run finishes.
     fn image_awaited(&mut self, name: &str) -> Option<Instant> {
         let container = slot::container(&self.pod, name)?;
         let slot = self.slots.iter_mut().find(|slot| slot.name == name)?;
@@ -228,7 +228,7 @@ impl Worker {
         if is_new { images::awaited(&self.node, &self.pod, container, slot, Instant::now()) } else { None }
     }
 
-    /// Starts a container if it is to run and does not; the time to look again, if it has to wait.
+    /// Starts a container if it should run and does not. Returns when to retry, if it has to wait.
     async fn bring_up(&mut self, name: &str) -> Option<Instant> {
         let pod = self.pod.clone();
         let index = self.slots.iter().position(|slot| slot.name == name)?;
@@ -323,7 +323,7 @@ impl Worker {
         running.map(|running| Some(running.pid)).ok_or_else(missing)
     }
 
-    /// Follows a container that has just started: its end, and its probes.
+    /// Watches a container that has just started: waits for its exit and runs its probes.
     fn watch(&mut self, index: usize, pod: &Value, container: &Value) {
         let slot = &mut self.slots[index];
         let (Some(running), Some(sandbox)) = (slot.running().cloned(), &self.sandbox) else { return };
@@ -364,7 +364,7 @@ impl Worker {
         }
     }
 
-    /// Shows why a container does not start; when to try again.
+    /// Reports why a container did not start. Returns when to retry.
     fn note_failure(&mut self, index: usize, pod: &Value, failure: NotStarted) -> Instant {
         let slot = &mut self.slots[index];
         let name = slot.name.clone();
@@ -385,7 +385,7 @@ fn status_is_final(worker: &Worker) -> bool {
     super::status::phase(&worker.pod, &worker.slots, &worker.facts()).is_final()
 }
 
-/// Calls `action` with what volumes are made from.
+/// Calls `action` with the sources of the pod's volumes.
 fn with_sources<T>(worker: &Worker, facts: &NodeFacts, action: impl FnOnce(&Sources<'_>, &Worker) -> T) -> T {
     let pod = worker.pod.as_ref();
     let namespace = object::namespace(pod);

@@ -1,4 +1,4 @@
-//! One task per pod: it takes in what happens to the pod, and brings the machine to what the pod asks for.
+//! The pod worker: one task per pod, which handles the pod's events and reconciles its containers with its spec.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -24,15 +24,15 @@ use super::storage;
 use crate::probe::Report;
 use crate::runtime::Exit;
 
-/// What can happen to a pod.
+/// An event for a pod worker.
 pub enum Message {
-    /// Its object changed.
+    /// The Pod object changed.
     Pod(Object),
-    /// Its object is gone: end at once.
+    /// The Pod object was deleted: terminate immediately.
     Removed,
     /// A ConfigMap, a Secret or a claim that it uses has changed.
     Sources,
-    /// A container's run has ended: the runtime's name of it.
+    /// A container exited. `id` is the runtime's container id.
     Exited {
         container: String,
         id: String,
@@ -42,7 +42,7 @@ pub enum Message {
         id: String,
         report: Report,
     },
-    /// It exceeds a limit of its storage: the text says which.
+    /// The pod exceeds a storage limit; the message says which.
     Evict(String),
     /// Kill a container and keep it down.
     Hold {
@@ -61,7 +61,7 @@ impl Message {
     }
 }
 
-/// What others may know of a pod's containers: for logs and commands.
+/// A shared snapshot of a pod's containers, for logs and exec.
 pub type Directory = Arc<Mutex<HashMap<String, Slot>>>;
 
 pub struct Worker {
@@ -69,41 +69,41 @@ pub struct Worker {
     pub(super) pod: Object,
     pub(super) slots: Vec<Slot>,
     pub(super) sandbox: Option<Sandbox>,
-    /// When the node gets to making the sandbox.
+    /// When the node will create the sandbox.
     pub(super) due_at: Instant,
-    /// Attempts to make the sandbox that failed.
+    /// Failed attempts to create the sandbox.
     pub(super) sandbox_failures: u32,
     pub(super) inbox: mpsc::UnboundedReceiver<Message>,
     pub(super) outbox: mpsc::UnboundedSender<Message>,
     pub(super) probes: HashMap<String, AbortHandle>,
     pub(super) started_at: DateTime<Utc>,
     pub(super) verdict: Option<(String, String)>,
-    /// Replies owed to those who asked for a container to be held.
+    /// Pending replies to requests to hold a container down.
     pub(super) holders: Vec<(String, oneshot::Sender<Result<(), String>>)>,
-    /// When everything of the pod was gone but its object.
+    /// When the pod was fully torn down, except for its API object.
     pub(super) settled: Option<Instant>,
     pub(super) removed: bool,
-    /// Something is to be told the API that could not be while the node stood still or was disconnected.
-    untold: bool,
-    /// The API may have said something while the node was disconnected.
+    /// A status update is pending, because the node was frozen or disconnected.
+    status_pending: bool,
+    /// Updates from the API server may have been missed while the node was disconnected.
     pub(super) unheard: bool,
-    /// Whether we last told the API that the pod is ready.
-    called_ready: bool,
-    /// The node was off since the pod had a network.
+    /// Whether the last published status reported the pod as ready.
+    reported_ready: bool,
+    /// The node was powered off after the pod's network was set up.
     pub(super) rebooted: bool,
     pub(super) directory: Directory,
 }
 
-/// What to do after a look at the pod.
+/// What to do after a sync of the pod.
 pub(super) enum Next {
     Wait,
-    /// Look again at this time, whatever happens.
+    /// Sync again at this time at the latest.
     At(Instant),
     Finished,
 }
 
 impl Worker {
-    /// `directory` holds what a node that was off had of the pod on its disk; it is empty for a pod that is new there.
+    /// `directory` holds the pod's state from before the node was powered off; it is empty for a new pod.
     pub fn new(
         node: Arc<Node>,
         pod: Object,
@@ -121,7 +121,7 @@ impl Worker {
                     *slot = known
                 }
             });
-            // Only ephemeral containers came later.
+            // The rest are ephemeral containers, which were added later.
             slots.extend(known.into_values());
             slot::after_reboot(&mut slots, object::str_at(&pod, "/spec/restartPolicy"), Utc::now());
         }
@@ -140,21 +140,21 @@ impl Worker {
             holders: Vec::new(),
             settled: None,
             removed: false,
-            untold: false,
+            status_pending: false,
             unheard: false,
-            called_ready: false,
+            reported_ready: false,
             rebooted,
             directory,
         }
     }
 
-    /// Runs the pod until it is gone, or its node off.
+    /// Runs the pod until it is deleted or its node is powered off.
     pub async fn run(mut self) {
-        // A pod that ended before this process knew it keeps what its status says.
+        // A pod that was already terminal when this process first saw it keeps its status.
         let ended_before = object::pod_is_terminal(&self.pod);
-        self.untold = !ended_before;
+        self.status_pending = !ended_before;
         if self.node.power.phase() == Phase::Disconnected {
-            // The kubelet has not heard of this pod.
+            // A disconnected kubelet has not received this pod yet.
             self.unheard = true;
             self.node.power.connected().await;
         }
@@ -165,7 +165,7 @@ impl Worker {
             if self.unheard && self.node.power.phase() == Phase::On {
                 self.catch_up().await;
             }
-            if self.untold {
+            if self.status_pending {
                 self.publish();
             }
             let wake = match if ended_before { self.await_deletion() } else { self.sync().await } {
@@ -189,7 +189,7 @@ impl Worker {
                 }
                 () = time => {}
                 () = self.node.power.interrupted() => {}
-                () = self.node.power.connected(), if self.unheard || self.untold => {}
+                () = self.node.power.connected(), if self.unheard || self.status_pending => {}
             }
         }
     }
@@ -205,7 +205,7 @@ impl Worker {
         Next::Wait
     }
 
-    /// Hears what has become of the pod while the node was disconnected.
+    /// Catches up on changes to the pod that were missed while the node was disconnected.
     async fn catch_up(&mut self) {
         self.unheard = false;
         let now = self.node.machine.api.find(&PODS, object::namespace(&self.pod), object::name(&self.pod));
@@ -223,8 +223,8 @@ impl Worker {
             Message::Pod(pod) => {
                 self.pod = pod;
                 self.add_ephemeral();
-                // Conditions of others may open or close readiness gates.
-                if !self.pod["spec"]["readinessGates"].is_null() || self.is_misjudged() {
+                // Conditions set by other clients may open or close readiness gates.
+                if !self.pod["spec"]["readinessGates"].is_null() || self.was_marked_not_ready() {
                     self.publish();
                 }
             }
@@ -238,7 +238,7 @@ impl Worker {
         }
     }
 
-    /// The pod ends at the next look at it.
+    /// Marks the pod as evicted; the next sync terminates it.
     fn evict(&mut self, why: String) {
         if self.verdict.is_none() && self.settled.is_none() && !object::is_deleting(&self.pod) {
             self.node.recorder.warning(&self.pod, storage::EVICTED, why.clone());
@@ -246,9 +246,9 @@ impl Worker {
         }
     }
 
-    /// Whether somebody has taken a pod that we called ready for lost, and said so.
-    fn is_misjudged(&self) -> bool {
-        self.called_ready && !object::pod_is_ready(&self.pod)
+    /// Whether another component has marked the pod not ready after this kubelet reported it ready.
+    fn was_marked_not_ready(&self) -> bool {
+        self.reported_ready && !object::pod_is_ready(&self.pod)
     }
 
     fn add_ephemeral(&mut self) {
@@ -260,7 +260,7 @@ impl Worker {
         }
     }
 
-    /// The slot whose present run has this id.
+    /// The slot whose running container has this id.
     fn slot_of_run(&mut self, container: &str, id: &str) -> Option<&mut Slot> {
         self.slots.iter_mut().find(|s| s.name == container && s.running().is_some_and(|running| running.id == id))
     }
@@ -298,7 +298,7 @@ impl Worker {
         self.publish();
     }
 
-    /// What the container left at its termination message path, or else the end of its log where that is asked for.
+    /// The content of the container's termination message file, or else the log tail with `FallbackToLogsOnError`.
     async fn termination_message(&self, container: &str, run: u32, exit: &Exit) -> String {
         const LIMIT: u64 = 4096;
         const LOG_LINES: u64 = 80;
@@ -330,7 +330,7 @@ impl Worker {
                 node.event("Warning", &pod, container, "Unhealthy", message);
                 return;
             }
-            // A pod that ends has no use for a restart.
+            // A terminating pod is not restarted.
             Report::Dead(_) if object::is_deleting(&pod) => return,
             Report::Dead(kind) => {
                 let probe = kind.to_string().to_lowercase();
@@ -349,7 +349,7 @@ impl Worker {
         PodFacts {
             host_ip: self.node.address,
             pod_ip: self.sandbox.as_ref().map(|s| s.attachment.address).or_else(|| {
-                // The address is remembered after the end.
+                // The pod IP is kept after termination.
                 object::str_at(&self.pod, "/status/podIP").parse().ok()
             }),
             start_time: self.started_at,
@@ -360,16 +360,16 @@ impl Worker {
         }
     }
 
-    /// Writes the status if it differs, and tells those who read logs and run commands.
+    /// Writes the status if it changed, and updates the snapshot for logs and exec.
     pub(super) fn publish(&mut self) {
         *self.directory.lock() = self.slots.iter().map(|slot| (slot.name.clone(), slot.clone())).collect();
         let status = status::render(&self.pod, &self.slots, &self.facts());
-        // A node that stands still or is disconnected says nothing; it will when it is back.
-        self.untold = self.node.power.phase() != Phase::On;
-        if self.removed || self.untold || status == self.pod["status"] {
+        // A frozen or disconnected node reports nothing until it is back.
+        self.status_pending = self.node.power.phase() != Phase::On;
+        if self.removed || self.status_pending || status == self.pod["status"] {
             return;
         }
-        self.called_ready = object::pod_is_ready(&serde_json::json!({"status": status}));
+        self.reported_ready = object::pod_is_ready(&serde_json::json!({"status": status}));
         let facts = self.facts();
         let (slots, api) = (&self.slots, &self.node.machine.api);
         let written = api.modify_status(&self.node.actor, &PODS, &self.pod, &mut |pod| {
@@ -392,7 +392,7 @@ fn has_claim(pod: &Object) -> bool {
     object::list_at(pod, "/spec/volumes").iter().any(|volume| volume.get("persistentVolumeClaim").is_some())
 }
 
-/// What a program wrote until it was ready is on its disk: faults come soon after a start here, and after days elsewhere.
+/// Marks everything written before readiness as on disk: here faults come soon after startup, in production after days.
 async fn keep_written(node: &Arc<Node>) {
     let (synced, name) = (node.machine.synced.clone(), node.name.clone());
     if let Err(error) = tokio::task::spawn_blocking(move || synced.keep_written(&name)).await {

@@ -1,4 +1,4 @@
-//! The images that every cluster knows.
+//! The built-in image recipes.
 
 use super::{ImageRecipe, busybox};
 
@@ -42,7 +42,7 @@ pub fn recipes() -> Vec<ImageRecipe> {
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
-    // Only the server in it: nobody looks after Ingresses.
+    // Only the nginx server: no controller handles Ingresses.
     let nginx =
         ImageRecipe { requires: vec!["nginx".into()], ..image(&["registry.k8s.io/ingress-nginx/controller:*"]) };
     let prometheus = ImageRecipe { requires: vec!["prometheus".into()], ..image(&["quay.io/prometheus/prometheus:*"]) };
@@ -103,7 +103,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// Runs an entrypoint with a program path in which `programs` merely print what they were called with.
+    /// Runs an entrypoint with a `PATH` in which `programs` are stub scripts.
     pub fn run(entrypoint: &[String], arguments: &[&str], programs: &[(&str, &str)]) -> String {
         let dir = tempfile::tempdir().unwrap();
         for (name, body) in programs {
@@ -147,8 +147,8 @@ pub(super) mod tests {
         let as_root = [("envoy", "echo envoy $@"), ("id", "echo 0"), ("setpriv", "echo $@")];
         let left = "--reuid=101 --regid=101 --clear-groups envoy --config-path a\n";
         assert_eq!(run(&entrypoint("envoyproxy/envoy:v1"), &["--config-path", "a"], &as_root), left);
-        let as_somebody = [("envoy", "echo envoy $@"), ("id", "echo 10001")];
-        assert_eq!(run(&entrypoint("envoyproxy/envoy:v1"), &["-c", "a"], &as_somebody), "envoy -c a\n");
+        let as_non_root = [("envoy", "echo envoy $@"), ("id", "echo 10001")];
+        assert_eq!(run(&entrypoint("envoyproxy/envoy:v1"), &["-c", "a"], &as_non_root), "envoy -c a\n");
     }
 
     #[test]

@@ -7,27 +7,27 @@ use std::sync::LazyLock;
 use super::builtin::{PATH, image};
 use super::{ImageRecipe, RecipeFile, normalise};
 
-/// Where containers have commands of BusyBox for which Debian has others of the same name, with other options.
+/// Container directory for BusyBox commands whose Debian namesakes take different options.
 const REPLACEMENTS: &str = "/busybox";
 
 const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
 const CRON: &str = include_str!("entrypoints/cron.sh");
 const NC: &str = include_str!("entrypoints/nc.pl");
 
-/// This release fails where any of the domains that are searched lacks the name; scripts wait for it to succeed.
+/// This BusyBox release fails if any search domain lacks the name; scripts wait for it to succeed.
 const NSLOOKUP: &str = "#!/bin/sh\nbusybox nslookup \"$@\" || getent hosts \"$1\" > /dev/null\n";
 
-/// What probes and scripts use in images of other programs that are built on Alpine.
+/// Commands that probes and scripts use in Alpine-based images of other programs.
 const IN_ALPINE_VARIANTS: [&str; 5] = ["apk", "ash", "nc", "nslookup", "wget"];
 
-/// Those that have Alpine's commands in `/sbin` or `/usr/sbin`, where scripts call them by their path.
-const OF_ADMINISTRATORS: [&str; 6] = ["addgroup", "adduser", "apk", "crond", "delgroup", "deluser"];
+/// Commands that Alpine has in `/sbin` or `/usr/sbin`, where scripts call them by path.
+const ADMIN_COMMANDS: [&str; 6] = ["addgroup", "adduser", "apk", "crond", "delgroup", "deluser"];
 
 /// Alpine's folders below `/etc` for `crond`.
-const OF_CRON: [&str; 6] =
+const CRON_DIRECTORIES: [&str; 6] =
     ["crontabs", "periodic/15min", "periodic/hourly", "periodic/daily", "periodic/weekly", "periodic/monthly"];
 
-/// What the BusyBox of this machine can do; nothing where there is none.
+/// The applets of the host's BusyBox; empty if it is not installed.
 static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let listed = Command::new("/bin/busybox").arg("--list").output().map(|output| output.stdout).unwrap_or_default();
     String::from_utf8_lossy(&listed).lines().map(str::to_owned).collect()
@@ -36,7 +36,7 @@ static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
 pub(super) fn recipe() -> ImageRecipe {
     ImageRecipe {
         cmd: vec!["sh".into()],
-        // What this machine has itself comes first, unless it takes other options.
+        // The host's commands take precedence, unless they take different options.
         env: vec![("PATH".into(), format!("{REPLACEMENTS}:{PATH}"))],
         ..image(&["alpine:*", "busybox:*", "registry.k8s.io/e2e-test-images/busybox:*"])
     }
@@ -63,7 +63,7 @@ fn tools(image: &str) -> Option<Tools> {
     }
 }
 
-/// Commands for which BusyBox's own will not do.
+/// Replacement scripts for commands whose BusyBox version does not work here.
 fn replacements() -> Vec<(&'static str, &'static str)> {
     let accounts = ["addgroup", "adduser", "delgroup", "deluser"].map(|name| (name, ACCOUNTS));
     let others = [("nc", NC), ("nslookup", NSLOOKUP), ("crond", CRON), ("crontab", CRON)];
@@ -89,15 +89,16 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     all.extend(replacements.iter().map(|(name, _)| script(REPLACEMENTS, name)));
     if tools == Tools::Alpine {
         let folder = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
-        all.extend(OF_ADMINISTRATORS.map(|name| script(folder(name), name)));
+        all.extend(ADMIN_COMMANDS.map(|name| script(folder(name), name)));
         // A folder is there, and writable, once a file is mounted in it.
-        all.extend(OF_CRON.map(|folder| (Path::new("/etc").join(folder).join(".keep"), String::new())));
+        all.extend(CRON_DIRECTORIES.map(|folder| (Path::new("/etc").join(folder).join(".keep"), String::new())));
         all.push(release);
     }
     all
 }
 
-/// What a container of this image has beside its recipe. `may_set_node` says that it is privileged, on a node that is not this machine.
+/// Additions to the image's recipe. `may_set_node` means that the container is privileged and its node is not the host
+/// itself.
 pub fn additions(image: &str, may_set_node: bool) -> ImageRecipe {
     let mut additions = ImageRecipe::default();
     let Some(tools) = tools(image) else { return additions };
@@ -163,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn nc_looks_whether_somebody_listens() {
+    fn nc_detects_a_listening_port() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port().to_string();
         let looks = |arguments: &[&str]| {
@@ -182,9 +183,9 @@ mod tests {
             .spawn()
             .unwrap();
         let mut line = String::new();
-        // Held until the end, since the server goes on to write there.
-        let mut told = BufReader::new(server.stderr.take().unwrap());
-        told.read_line(&mut line).unwrap();
+        // Kept open until the end, since the server keeps writing to it.
+        let mut stderr = BufReader::new(server.stderr.take().unwrap());
+        stderr.read_line(&mut line).unwrap();
         let port = line.split([':', ' ']).find(|word| word.parse::<u16>().is_ok()).map(str::to_owned);
         let echoes = [1, 2].map(|_| {
             let ask = r#"echo hi | perl -e "$0" -- -w 5 127.0.0.1 "$1""#;

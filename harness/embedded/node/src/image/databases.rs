@@ -1,4 +1,4 @@
-//! Images of what makes several PostgreSQL servers one database: Patroni, the etcd in which it keeps its leases, and PgBouncer.
+//! Images for PostgreSQL clusters: Patroni, the etcd in which it keeps its leases, and PgBouncer.
 
 use std::path::PathBuf;
 
@@ -39,7 +39,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
     use std::process::Command;
 
-    /// Runs a script with a program of that name which prints what it was called with, and the settings that it was given.
+    /// Runs a script with a stub `program` that prints its arguments, or the configuration file that it was given.
     fn run(script: &str, program: &str, arguments: &[&str], env: &[(&str, &str)]) -> String {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join(program);
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn patroni_makes_its_settings_only_where_it_is_told_nothing() {
+    fn patroni_generates_its_config_only_without_arguments() {
         let script = include_str!("entrypoints/patroni.sh");
         assert_eq!(run(script, "patroni", &["patroni", "/no/such.yml"], &[]), "/no/such.yml\n");
         let text = run(script, "patroni", &[], &[("POD_IP", "10.0.0.7"), ("PATRONI_SCOPE", "shop")]);
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn pgbouncer_leads_to_the_database_that_its_variables_name() {
+    fn pgbouncer_proxies_to_the_database_in_its_environment() {
         // Where the program is installed, there is such a file.
         let (usual, none) = ("/etc/pgbouncer/pgbouncer.ini", "/no/such/pgbouncer.ini");
         let script = &include_str!("entrypoints/pgbouncer.sh").replace(usual, none);
@@ -93,6 +93,6 @@ mod tests {
             assert!(text.contains(expected), "{env:?}: {text}");
         }
         assert_eq!(run(script, "pgbouncer", &["echo", "hello"], &[]), "hello\n");
-        assert_eq!(run(script, "pgbouncer", &[], &[]), "", "without a server there is nothing to lead to");
+        assert_eq!(run(script, "pgbouncer", &[], &[]), "", "without a server there is nothing to proxy to");
     }
 }

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// What an image name stands for.
+/// An image recipe: the host programs and configuration that an image name stands for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct ImageRecipe {
@@ -30,7 +30,7 @@ pub struct ImageRecipe {
     pub scripts: Vec<(PathBuf, String)>,
     /// Programs that the host must have for containers of this image to start.
     pub requires: Vec<String>,
-    /// Whoever makes the nodes brings it there: no container has to wait for it.
+    /// The image is preloaded on the nodes: no container waits for a pull.
     pub is_on_nodes: bool,
 }
 
@@ -55,7 +55,7 @@ impl Catalogue {
         Self { recipes }
     }
 
-    /// What `status.images` of a node shows: the full names, with `*` for any tag.
+    /// The names for a node's `status.images`: fully qualified, with `*` for any tag.
     pub fn names(&self) -> Vec<String> {
         self.recipes.iter().flat_map(|recipe| &recipe.images).map(|name| normalise(name)).collect()
     }
@@ -67,8 +67,8 @@ impl Catalogue {
     }
 }
 
-/// Docker's full form of an image name: registry, path and tag. A digest is left out: recipes have none. Mirrors of Docker's own
-/// images keep their folder, `library`, so what lies there on any registry is one of them.
+/// The fully qualified Docker form of an image name: registry, path and tag. A digest is dropped: recipes have none.
+/// Mirrors of official Docker images keep the `library` path, so an image under it on any registry counts as official.
 pub fn normalise(image: &str) -> String {
     let image = image.split_once('@').map_or(image, |(name, _)| name);
     let (path, tag) = match image.rsplit_once(':') {
@@ -94,7 +94,7 @@ fn matches(pattern: &str, image: &str) -> bool {
     }
 }
 
-/// Whether a name is meant by a pattern in which `*` stands for anything.
+/// Whether a name matches a pattern in which `*` is a wildcard.
 fn fits(pattern: &str, name: &str) -> bool {
     let Some((before, after)) = pattern.split_once('*') else { return pattern == name };
     let rest = name.strip_prefix(before);

@@ -20,11 +20,11 @@ pub trait Dialer: Send + Sync {
     async fn connect(&self, to: SocketAddr) -> io::Result<TcpStream>;
 }
 
-/// What is probed.
+/// The container to probe.
 #[derive(Clone, Debug)]
 pub struct ProbeTarget {
     pub pod_ip: IpAddr,
-    /// As the container runtime knows it.
+    /// The container's id in the runtime.
     pub container_id: String,
     /// Named ports of the container.
     pub ports: BTreeMap<String, u16>,
@@ -50,17 +50,17 @@ fn number(port: &Value) -> Option<u16> {
     port.as_u64().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0)
 }
 
-/// What an attempt showed.
+/// The result of one probe attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Success,
-    /// In Kubernetes' words, as they follow `Readiness probe failed: ` in an event.
+    /// The Kubernetes message that follows `Readiness probe failed: ` in an event.
     Failure(String),
     /// The attempt could not be made: it says nothing of the container.
     Errored(String),
 }
 
-/// Asks once. `handler` is a probe or a lifecycle hook: it has one of `exec`, `httpGet`, `tcpSocket`, `grpc`.
+/// Probes once. `handler` is a probe or a lifecycle hook: it has one of `exec`, `httpGet`, `tcpSocket`, `grpc`.
 ///
 /// The limit is `timeoutSeconds`; without one (hooks have none) the caller sets it by dropping the future.
 pub async fn check(
@@ -87,7 +87,7 @@ pub async fn check(
     ask(action, address, network, limit).await
 }
 
-/// Where an attempt goes.
+/// The address to probe.
 #[derive(Clone, Debug)]
 pub(super) struct Address {
     /// As the handler names it; the pod's address by default.
@@ -132,10 +132,10 @@ fn reason(error: &io::Error) -> String {
     }
 }
 
-/// What every way to ask looks like.
-pub(super) type Asking<'a> = std::pin::Pin<Box<dyn Future<Output = Outcome> + Send + 'a>>;
+/// The future that every network probe returns.
+pub(super) type ProbeFuture<'a> = std::pin::Pin<Box<dyn Future<Output = Outcome> + Send + 'a>>;
 
-fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> Asking<'a> {
+fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {
         match within(limit, to.dial(network)).await {
             Some(Ok(_)) => Outcome::Success,
@@ -145,7 +145,7 @@ fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Opti
     })
 }
 
-/// `None` when the limit came first.
+/// Runs `attempt` with an optional timeout; `None` if it timed out.
 pub(super) async fn within<T>(limit: Option<Duration>, attempt: impl Future<Output = T>) -> Option<T> {
     match limit {
         Some(limit) => tokio::time::timeout(limit, attempt).await.ok(),
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_closed_port_is_refused_whatever_asks() {
+    async fn closed_port_fails_every_probe_type() {
         let port = Server::closed_port().await;
         let refused = format!("dial tcp 127.0.0.1:{port}: connect: connection refused");
         assert_eq!(ask(json!({"tcpSocket": {"port": port}}), &[]).await, Outcome::Failure(refused.clone()));
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_answer_that_never_comes_is_a_failure() {
+    async fn timeout_is_a_failure() {
         let server = Server::silent().await;
         let get = json!({"httpGet": {"port": server.port}, "timeoutSeconds": 1});
         let Outcome::Failure(why) = ask(get, &[]).await else { panic!("no failure") };

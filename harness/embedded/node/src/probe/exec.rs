@@ -1,4 +1,4 @@
-//! Asking by a command inside the container: it succeeds with exit code 0.
+//! Exec probes: a command inside the container, which succeeds with exit code 0.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ pub async fn check(
         Some(Ok((Ok(0), _))) => Outcome::Success,
         Some(Ok((Ok(_), output))) => Outcome::Failure(output),
         Some(Ok((Err(why), _)) | Err(why)) => Outcome::Errored(why),
-        // Dropping the session has ended the command.
+        // Dropping the session has killed the command.
         None => {
             let after = limit.unwrap_or_default().as_secs();
             Outcome::Failure(format!("command timed out: \"{line}\" timed out after {after}s"))
@@ -44,7 +44,7 @@ async fn finish(mut session: ExecSession) -> (Result<i32, String>, String) {
     }
     let exit = match session.exit.await {
         Ok(exit) => exit.map_err(|status| status.message),
-        Err(_) => Err("the command's end was not told".into()),
+        Err(_) => Err("the command closed without an exit status".into()),
     };
     (exit, String::from_utf8_lossy(&text).into_owned())
 }

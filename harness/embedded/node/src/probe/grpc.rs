@@ -1,4 +1,4 @@
-//! Asking by the gRPC health protocol, in plain text: it succeeds when the service answers `SERVING`.
+//! gRPC health probes, in plain text: they succeed when the service answers `SERVING`.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-use super::check::{Address, Asking, Dialer, Outcome, within};
+use super::check::{Address, Dialer, Outcome, ProbeFuture, within};
 
-pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> Asking<'a> {
+pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {
         let attempt = async {
             let stream = to.dial(network).await.map_err(|why| {

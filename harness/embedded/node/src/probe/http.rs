@@ -1,5 +1,4 @@
-//! Asking by an HTTP request: it succeeds with a status from 200 to 399. Certificates are not verified, as Kubernetes
-//! does not.
+//! HTTP probes: they succeed with a status from 200 to 399. As in Kubernetes, certificates are not verified.
 
 use std::time::Duration;
 
@@ -11,12 +10,12 @@ use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::check::{Address, Asking, Dialer, Outcome, within};
+use super::check::{Address, Dialer, Outcome, ProbeFuture, within};
 use super::tls;
 
 const AGENT: &str = "kube-probe/1.36";
 
-pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> Asking<'a> {
+pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {
         let url = url(action, &to);
         let failure = |why: &str| Outcome::Failure(format!("Get \"{url}\": {why}"));
@@ -40,7 +39,7 @@ pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit:
     })
 }
 
-/// The status of the answer.
+/// Sends the request and returns the response status.
 async fn send(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     request: http::Request<Empty<Bytes>>,
@@ -52,7 +51,7 @@ async fn send(
     tokio::pin!(answer);
     let answer = tokio::select! {
         answer = &mut answer => answer,
-        // The connection's end may come with the answer.
+        // The connection may close together with the response.
         _ = &mut connection => answer.await,
     };
     answer.map(|answer| answer.status().as_u16()).map_err(|error| reason(&error))

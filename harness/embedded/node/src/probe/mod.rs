@@ -3,7 +3,7 @@
 //! - [`tracker`]: from single outcomes to verdicts, a pure state machine
 //! - [`schedule`]: when a container's probes run and what they report
 //! - [`check`](fn@check): one attempt, of a probe or of a lifecycle hook, over the node's side of the network
-//! - `http`, `grpc`, `exec`: the ways to ask; errors are worded as Kubernetes words them, since people search for them
+//! - `http`, `grpc`, `exec`: the probe types; errors use Kubernetes' wording, since people search for it
 
 mod check;
 mod exec;

@@ -14,7 +14,7 @@ use super::check::{Dialer, Outcome, ProbeTarget, check};
 use super::tracker::{Changed, Kind, Tracker};
 use crate::runtime::ContainerRuntime;
 
-/// What probes say of their container.
+/// A probe result for the pod worker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Report {
     /// The startup probe has passed, or there is none.
@@ -25,7 +25,8 @@ pub enum Report {
         kind: Kind,
         message: String,
     },
-    /// The container is to be killed: its liveness or startup probe has failed for good. Nothing follows.
+    /// The container must be killed: its liveness or startup probe reached the failure threshold. This is the last
+    /// report.
     Dead(Kind),
 }
 
@@ -90,7 +91,7 @@ impl Worker<'_> {
         let _ = self.reports.send(Report::Dead(self.kind));
     }
 
-    /// Goes on until it is dropped.
+    /// Runs until it is dropped.
     async fn readiness(self) {
         self.follow(|changed| {
             let _ = self.reports.send(Report::Ready(changed == Changed::Passing));
@@ -99,7 +100,7 @@ impl Worker<'_> {
         .await;
     }
 
-    /// Probes until `decide` makes something of a change.
+    /// Probes until `decide` returns a value for a state change.
     async fn follow<T>(&self, mut decide: impl FnMut(Changed) -> Option<T>) -> T {
         let mut tracker = Tracker::new(self.kind, self.probe);
         if self.await_first_success().await
@@ -139,8 +140,8 @@ impl Worker<'_> {
         false
     }
 
-    /// The earliest moment at which Kubernetes might make the first attempt. For liveness, whose failures only harm, a
-    /// whole period after the start where no delay is given.
+    /// The earliest time at which Kubernetes might make the first attempt. For liveness, where an early attempt can
+    /// only cause a restart, it is a whole period after the start if no delay is set.
     fn window_opens(&self) -> Instant {
         let delay = seconds(self.probe, "/initialDelaySeconds");
         let least = if self.kind == Kind::Liveness { period(self.probe) } else { Duration::ZERO };
@@ -152,8 +153,8 @@ impl Worker<'_> {
     }
 }
 
-/// Moments within a period, from dense to sparse. Not at the very start: Kubernetes hardly ever asks then, and what a
-/// server answers before it has met its peers may be wrong.
+/// Offsets within a period, with exponential backoff. Not at the very start: Kubernetes rarely probes then, and a
+/// server's answer before it has contacted its peers may be wrong.
 fn early_attempts(period: Duration) -> impl Iterator<Item = Duration> {
     std::iter::successors(Some(Duration::from_secs(1)), |after| Some(*after * 2)).take_while(move |at| *at < period)
 }
@@ -184,7 +185,7 @@ mod tests {
     use serde_json::json;
     use tokio::sync::mpsc;
 
-    /// What probes report and at which millisecond, until `until` or the end.
+    /// The probe reports with their times in milliseconds, until `until` or until probing stops.
     async fn reports(container: Value, exit_codes: &[i32], until: u64) -> Vec<(u64, Report)> {
         let runtime = Scripted::new(exit_codes);
         let target = ProbeTarget::new([127, 0, 0, 1].into(), "c", &container);
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_failed_startup_probe_is_the_end() {
+    async fn failed_startup_probe_kills_the_container() {
         let container = json!({"startupProbe": exec(json!({"failureThreshold": 2}))});
         assert_eq!(reports(container, &[1, 1], 9000).await, [(2000, Report::Dead(Kind::Startup))]);
     }
@@ -257,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn failed_attempts_are_told_as_kubernetes_tells_them() {
+    fn failure_messages_match_kubernetes() {
         let failure = Outcome::Failure("HTTP probe failed with statuscode: 503".into());
         assert_eq!(
             message(Kind::Liveness, &failure).unwrap(),

@@ -26,7 +26,7 @@ impl Dialer for Loopback {
     }
 }
 
-/// Commands that end with given codes, one after the other; afterwards there is no container any more.
+/// A runtime whose commands exit with the given codes in order; afterwards the container is not running.
 pub struct Scripted {
     exit_codes: Mutex<VecDeque<i32>>,
 }
@@ -79,7 +79,7 @@ impl ContainerRuntime for Scripted {
 /// A server that takes one connection.
 pub struct Server {
     pub port: u16,
-    /// What it was asked.
+    /// The request that it received.
     pub request: oneshot::Receiver<String>,
 }
 
@@ -92,7 +92,7 @@ impl Server {
         Self::start(None).await
     }
 
-    /// A port where nobody listens.
+    /// A port with no listener.
     pub async fn closed_port() -> u16 {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         listener.local_addr().unwrap().port()

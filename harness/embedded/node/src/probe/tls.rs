@@ -1,4 +1,4 @@
-//! TLS to a server whose certificate is nobody's business: probes ask whether it answers, not who it is.
+//! TLS without certificate verification: probes check that a server responds, not its identity.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use tokio_rustls::client::TlsStream;
 
 pub async fn connect(stream: TcpStream, host: &str) -> Result<TlsStream<TcpStream>, String> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let verifier = Arc::new(Anyone { provider: provider.clone() });
+    let verifier = Arc::new(NoVerifier { provider: provider.clone() });
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(|error| error.to_string())?
@@ -27,11 +27,11 @@ pub async fn connect(stream: TcpStream, host: &str) -> Result<TlsStream<TcpStrea
 }
 
 #[derive(Debug)]
-struct Anyone {
+struct NoVerifier {
     provider: Arc<CryptoProvider>,
 }
 
-impl ServerCertVerifier for Anyone {
+impl ServerCertVerifier for NoVerifier {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

@@ -1,4 +1,4 @@
-//! From single outcomes to a verdict: thresholds.
+//! Applies a probe's success and failure thresholds to its outcomes.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::check::Outcome;
 
-/// What a probe is for.
+/// The kind of a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Startup,

@@ -1,8 +1,8 @@
-//! What is known of this machine.
+//! Information about the host.
 
 use std::fs;
 
-/// For `nodeInfo`; empty where the host does not say.
+/// Host details for `nodeInfo`; empty if unavailable.
 #[derive(Clone, Debug, Default)]
 pub struct HostInfo {
     pub machine_id: String,

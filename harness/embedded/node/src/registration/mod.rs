@@ -1,7 +1,7 @@
-//! A node makes itself known: its Node object, its conditions, and the Lease that it renews as a sign of life.
+//! Node registration: the Node object, its conditions, and the Lease that it renews as a heartbeat.
 //!
-//! - [`object`]: what the objects say, pure functions
-//! - [`host`]: what is known of this machine
+//! - [`object`]: pure functions that build the objects
+//! - [`host`]: information about the host
 
 mod host;
 mod object;
@@ -22,19 +22,19 @@ const LEASE_NAMESPACE: &str = "kube-node-lease";
 /// Conditions are posted this often when nothing changes.
 const STATUS_PERIOD: Duration = Duration::from_secs(300);
 
-/// A node as it is to appear.
+/// The node to register.
 #[derive(Clone, Debug)]
 pub struct NodeSpec {
     pub name: String,
     pub address: IpAddr,
     /// As in `10.244.1.0/24`.
     pub pod_cidr: String,
-    /// Kubernetes quantities; what pods may use of them is all.
+    /// Kubernetes quantities; the whole capacity is allocatable.
     pub cpu: String,
     pub memory: String,
     pub ephemeral_storage: String,
     pub pods: u16,
-    /// Labelled and tainted so that only what tolerates it runs here.
+    /// Labelled and tainted so that only pods with a toleration run here.
     pub control_plane: bool,
     /// Labelled as a zone of its own.
     pub is_zone: bool,
@@ -42,7 +42,7 @@ pub struct NodeSpec {
     pub container_runtime: String,
     /// The names of images that are here.
     pub images: Vec<String>,
-    /// Between two signs of life: a quarter of the time for which one is good. A kubelet's is 10 s.
+    /// Heartbeat interval: a quarter of the lease duration. A real kubelet's is 10 s.
     pub heartbeat: Duration,
 }
 
@@ -95,7 +95,7 @@ impl Registration {
     fn beat(&self, posted: Instant) -> Result<bool> {
         self.renew()?;
         let node = self.api.get(&NODES, "", &self.spec.name)?;
-        // Somebody found the node silent: it speaks up.
+        // The node was marked not ready: post the status again.
         let doubted = !condition_is_true(&node, "Ready");
         if doubted || posted.elapsed() >= STATUS_PERIOD {
             self.post_status()?;
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_node_that_was_given_up_speaks_up() {
+    async fn node_marked_unknown_reports_ready_again() {
         let store: Arc<Store> = Arc::default();
         let give_up = async {
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_node_that_exists_keeps_what_others_said_of_it() {
+    async fn existing_node_keeps_fields_set_by_others() {
         let store: Arc<Store> = Arc::default();
         registered_for(&store, spec(), 1).await;
         store

@@ -1,4 +1,4 @@
-//! What a Node and its Lease say. The texts are the kubelet's.
+//! Builds a Node and its Lease. The messages are those of the real kubelet.
 
 use embedded_apimachinery::object::{label, map_at_mut, set_annotation, set_label};
 use serde_json::{Value, json};
@@ -10,7 +10,8 @@ pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// Says that containers may have a filter of system calls that they have not asked for: the node sees by it what they sync.
+/// Annotation: containers may get a seccomp filter that they did not request, which the node uses to observe their
+/// syncs.
 const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
 
 /// The Kubernetes that this kubelet behaves like.
@@ -46,7 +47,7 @@ pub fn node(spec: &NodeSpec) -> Value {
     node
 }
 
-/// Puts on a Node what its kubelet says of it, and leaves the rest.
+/// Sets the kubelet's fields on a Node and leaves the rest unchanged.
 pub fn adopt(node: &mut Value, spec: &NodeSpec) {
     let arch = architecture();
     for (label, value) in [
@@ -61,7 +62,7 @@ pub fn adopt(node: &mut Value, spec: &NodeSpec) {
     if spec.control_plane {
         set_label(node, CONTROL_PLANE, "");
     }
-    // Whoever has put it into another zone knows better.
+    // An existing zone label takes precedence.
     if spec.is_zone && label(node, ZONE).is_none() {
         set_label(node, "topology.kubernetes.io/region", "embedded");
         set_label(node, ZONE, &spec.name);
@@ -110,7 +111,7 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
     })
 }
 
-/// All is well. `since` knows when a condition became what it is; otherwise that is `now`.
+/// The conditions of a healthy node. `since` returns a condition's last transition time; the default is `now`.
 pub fn conditions(now: &str, since: impl Fn(&str) -> Option<String>) -> Vec<Value> {
     let condition = |(kind, status, reason, message): (&str, &str, &str, &str)| {
         json!({
@@ -123,7 +124,7 @@ pub fn conditions(now: &str, since: impl Fn(&str) -> Option<String>) -> Vec<Valu
     CONDITIONS.into_iter().map(condition).collect()
 }
 
-/// A condition's status when all is well.
+/// A condition's status on a healthy node.
 pub fn healthy(kind: &str) -> &'static str {
     CONDITIONS.iter().find(|(name, ..)| *name == kind).map_or("True", |(_, status, ..)| status)
 }

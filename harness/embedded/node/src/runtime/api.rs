@@ -1,4 +1,4 @@
-//! What the kubelet needs of a container runtime; tests of the kubelet use one without processes.
+//! The container runtime interface that the kubelet uses; kubelet tests use a fake without processes.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -32,7 +32,7 @@ impl RuntimeError {
 pub struct Started {
     /// The container's first process, in this process's PID namespace.
     pub pid: i32,
-    /// `None` until it has ended.
+    /// `None` until the container has exited.
     pub exit: watch::Receiver<Option<Exit>>,
 }
 
@@ -46,33 +46,33 @@ pub trait ContainerRuntime: Send + Sync {
     /// The containers that have not been removed.
     fn ids(&self) -> Vec<String>;
 
-    /// Where a container's own files are: what it writes outside of volumes. `None` where it has none.
+    /// The container's writable layer: what it writes outside of volumes. `None` if it has none.
     fn files(&self, _id: &str) -> Option<PathBuf> {
         None
     }
 
-    /// What each running container has used, by its id. Containers of which nothing is known are left out.
+    /// The resource usage of each running container, by id. Containers without data are omitted.
     async fn usage(&self) -> HashMap<String, Usage> {
         HashMap::new()
     }
 
-    /// Lets every process of the container stand still. It can still be killed. A container that is gone is no error.
+    /// Freezes every process of the container. It can still be killed. A missing container is not an error.
     async fn freeze(&self, id: &str) -> Result<(), RuntimeError>;
 
-    /// Lets a frozen container go on. One that is not frozen, or gone, is no error.
+    /// Resumes a frozen container. A container that is not frozen, or missing, is not an error.
     async fn thaw(&self, id: &str) -> Result<(), RuntimeError>;
 
-    /// Removes what is left of an ended container. Its log stays.
+    /// Cleans up an exited container. Its log is kept.
     async fn remove(&self, id: &str) -> Result<(), RuntimeError>;
 
     /// Runs a command inside a running container, as its user and with its limits.
     async fn exec(&self, id: &str, options: &ExecOptions) -> Result<ExecSession, RuntimeError>;
 
-    /// Lets somebody talk to a running container that has asked for standard input.
+    /// Attaches to a running container that has `stdin` enabled.
     fn attach(&self, id: &str, _options: &ExecOptions) -> Result<ExecSession, RuntimeError> {
         Err(RuntimeError::NotRunning(id.to_owned()))
     }
 
-    /// What a container printed; a follower gets more until the container's end.
+    /// Reads a container's log; with `follow`, streams it until the container exits.
     async fn logs(&self, path: &Path, options: &LogOptions) -> Result<LogStream, RuntimeError>;
 }

@@ -1,7 +1,7 @@
-//! Standard input and output of a running container, for those who attach to it: `kubectl attach` and `kubectl run -i`.
+//! Attaching to the standard input and output of a running container: `kubectl attach` and `kubectl run -i`.
 //!
-//! Only containers that ask for standard input have this. What one writes before anybody is attached is kept for the first who
-//! comes, who would miss the prompt otherwise.
+//! Only for containers with `stdin` enabled. Output written before a client attaches is buffered for the first client,
+//! which would otherwise miss the prompt.
 
 use std::collections::VecDeque;
 use std::os::fd::OwnedFd;
@@ -18,20 +18,20 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use super::config::{Exit, Interaction};
 use super::exec;
 
-/// Pieces of output that are kept for who is slow or not there yet; older ones are lost.
+/// Output chunks buffered for slow or not yet attached clients; older ones are dropped.
 const PIECES: usize = 256;
 
 /// The streams of one container.
 pub struct Streams {
     interaction: Interaction,
     stdin: Mutex<Option<mpsc::Sender<Bytes>>>,
-    /// Where there is one.
+    /// Set for containers with a TTY.
     terminal: Option<Arc<OwnedFd>>,
     output: Mutex<Output>,
 }
 
 struct Output {
-    /// Written while nobody was attached.
+    /// Output written while no client was attached.
     unseen: VecDeque<ExecOutput>,
     listeners: broadcast::Sender<ExecOutput>,
 }
@@ -42,7 +42,7 @@ impl Streams {
         Arc::new(Self { interaction, stdin: Mutex::new(Some(stdin)), terminal, output: Mutex::new(output) })
     }
 
-    /// The same output, also shown to those who are attached.
+    /// Wraps an output stream so that attached clients also receive it.
     pub fn shown<R>(self: &Arc<Self>, inner: R, wrap: fn(Bytes) -> ExecOutput) -> Shown<R> {
         Shown { inner, wrap, streams: self.clone() }
     }
@@ -57,7 +57,7 @@ impl Streams {
         }
     }
 
-    /// Lets somebody talk to the container until it ends or they go. Its end comes after all of its output.
+    /// Attaches a client until the container exits or the client disconnects. The exit is reported after all output.
     pub fn attach(self: &Arc<Self>, with_stdin: bool, mut exit: watch::Receiver<Option<Exit>>) -> ExecSession {
         let (unseen, mut shown) = {
             let mut output = self.output.lock();
@@ -90,7 +90,7 @@ impl Streams {
                     Err(broadcast::error::RecvError::Closed) => break,
                 }
             }
-            // How a container ended its pod says.
+            // The real exit code is in the pod's status.
             let _ = exited.send(Ok(0));
         });
         let stdin = with_stdin.then(|| self.clone().feed());
@@ -98,7 +98,7 @@ impl Streams {
         ExecSession { stdin, output, resize, exit: ended }
     }
 
-    /// Passes on what somebody sends. With `stdinOnce` the container's input ends with theirs.
+    /// Forwards a client's input. With `stdinOnce`, the container's stdin closes when the client's does.
     fn feed(self: Arc<Self>) -> mpsc::Sender<Bytes> {
         let (sender, mut chunks) = mpsc::channel::<Bytes>(1);
         tokio::spawn(async move {
@@ -117,7 +117,7 @@ impl Streams {
     }
 }
 
-/// Output on its way to the log.
+/// Output that is copied to attached clients on its way to the log.
 pub struct Shown<R> {
     inner: R,
     wrap: fn(Bytes) -> ExecOutput,
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_attaches_sees_what_nobody_has_seen_and_ends_the_input() {
+    async fn first_client_gets_buffered_output_and_closes_stdin() {
         let interaction = Interaction { stdin: true, stdin_once: true, tty: false };
         let (stdin, mut received) = mpsc::channel(1);
         let streams = Streams::new(interaction, stdin, None);

@@ -1,7 +1,7 @@
 //! Control groups of containers, on hosts with version 1, version 2 or both.
 //!
-//! The runtime makes them; this module finds where they are, reads whether the kernel killed for memory, and removes
-//! them. Where they cannot be written (a restricted host), containers run without limits.
+//! The runtime creates them; this module locates them, detects OOM kills, and removes them. If they cannot be written
+//! (a restricted host), containers run without limits.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
@@ -13,7 +13,7 @@ use super::usage::{self, Usage};
 
 const MOUNT: &str = "/sys/fs/cgroup";
 
-/// How long processes may take to stand still: one that waits for a disk goes on until it has been served.
+/// Timeout for freezing: a process that waits for disk I/O only freezes once the I/O completes.
 const FROZEN_WITHIN: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(1);
 
@@ -61,7 +61,7 @@ impl Cgroups {
         files.filter(|file| file.exists()).try_for_each(|file| fs::write(file, limit.to_string()))
     }
 
-    /// Whether the kernel killed a process of this cgroup for want of memory.
+    /// Whether a process of this cgroup was OOM-killed.
     pub fn was_oom_killed(&self, name: &str) -> bool {
         self.directories(name).any(|directory| {
             ["memory.events", "memory.oom_control"].iter().any(|file| {
@@ -72,29 +72,30 @@ impl Cgroups {
         })
     }
 
-    /// What the processes of a cgroup have used. `None` where it is gone.
+    /// The resource usage of a cgroup. `None` if it no longer exists.
     pub fn usage(&self, name: &str) -> Option<Usage> {
         usage::of_cgroup(self.directories(name))
     }
 
-    /// Freezes every process of a cgroup; blocks until they stand still. Frozen processes can still be killed.
+    /// Freezes every process of a cgroup; blocks until they are frozen. Frozen processes can still be killed.
     ///
-    /// This takes the hierarchy of version 2, which a host may have beside those of version 1: the latter keep even
-    /// SIGKILL from what they froze, and with it the end of the whole cluster.
+    /// Requires the cgroup v2 hierarchy, which a host may have alongside v1: the v1 freezer blocks even SIGKILL, and
+    /// with it the shutdown of the whole cluster.
     pub fn freeze(&self, name: &str) -> io::Result<()> {
-        let frozen = self.unified(name).ok_or_else(|| {
-            io::Error::other("this host has no control groups of version 2, without which nothing can be frozen")
-        })?;
+        let frozen = self
+            .unified(name)
+            .ok_or_else(|| io::Error::other("freezing requires cgroup v2, which this host does not have"))?;
         fs::create_dir_all(&frozen)?;
         fs::write(frozen.join("cgroup.freeze"), "1")?;
         let start = Instant::now();
         loop {
-            // A runtime that knows version 1 only puts processes there only. What is forked meanwhile is seen next time.
+            // A v1-only runtime puts processes only in v1 cgroups. Processes forked meanwhile are caught in the next
+            // iteration.
             let elsewhere = self.directories(name).filter(|directory| *directory != frozen);
             let outside: BTreeSet<String> = elsewhere.flat_map(|directory| members(&directory)).collect();
             let outside: Vec<String> = outside.difference(&members(&frozen)).cloned().collect();
             for pid in &outside {
-                // One that is gone by now needs no freezing.
+                // The process may have exited already.
                 let _ = fs::write(frozen.join("cgroup.procs"), pid);
             }
             let events = fs::read_to_string(frozen.join("cgroup.events"))?;
@@ -108,7 +109,7 @@ impl Cgroups {
         }
     }
 
-    /// Lets the processes of a cgroup go on. One that is not frozen, or gone, is no error.
+    /// Resumes the processes of a cgroup. A cgroup that is not frozen, or missing, is not an error.
     pub fn thaw(&self, name: &str) -> io::Result<()> {
         let Some(frozen) = self.unified(name).filter(|directory| directory.is_dir()) else { return Ok(()) };
         fs::write(frozen.join("cgroup.freeze"), "0")

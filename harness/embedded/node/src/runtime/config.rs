@@ -1,4 +1,4 @@
-//! What a container is, resolved to the last detail: no Kubernetes objects from here on.
+//! A fully resolved container configuration: no Kubernetes objects from here on.
 
 use std::fmt::Debug;
 use std::fs::File;
@@ -39,14 +39,14 @@ pub struct ContainerConfig {
     pub interaction: Interaction,
     /// Where standard output and error go, one line each with its time.
     pub log_path: PathBuf,
-    /// Hears of its syncs.
+    /// Notified of the container's syncs.
     pub syncs: Option<Arc<dyn SyncObserver>>,
 }
 
-/// Whoever has to know what containers sync. A process that syncs waits for as long as it is told here. Commands that are
-/// started in a running container are not followed.
+/// Observes the syncs of containers. The syncing process blocks until the call returns. Commands started with exec in a
+/// running container are not observed.
 pub trait SyncObserver: Debug + Send + Sync {
-    /// A regular file is synced, or about to take the place of another one: file systems write it to the disk before.
+    /// A regular file is synced, or is about to replace another one, which makes file systems flush it first.
     fn file(&self, file: &File);
 
     /// A directory is synced. `path` leads to what the process has open, which may be something else.
@@ -55,7 +55,7 @@ pub trait SyncObserver: Debug + Send + Sync {
     /// Everything is synced, or what a process has mapped into its memory.
     fn all(&self);
 
-    /// Syncs of a container will not be told.
+    /// Reports that a container's syncs cannot be observed.
     fn unseen(&self, why: String);
 }
 
@@ -84,14 +84,14 @@ pub struct Limits {
     pub pod_processes: Option<u32>,
 }
 
-/// How a container can be talked to.
+/// A container's stdin and TTY settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Interaction {
-    /// Its standard input stays open, for those who attach to it.
+    /// Stdin stays open for clients that attach.
     pub stdin: bool,
-    /// It ends with the input of the first who does.
+    /// Stdin closes when the first attached client closes it.
     pub stdin_once: bool,
-    /// It has a terminal.
+    /// The container has a TTY.
     pub tty: bool,
 }
 
@@ -115,23 +115,23 @@ pub enum MountKind {
     },
 }
 
-/// How a container ended.
+/// A container's exit status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exit {
-    /// As a shell counts: 128 + n for signal n.
+    /// Shell convention: 128 + n for signal n.
     pub code: i32,
     pub signal: Option<i32>,
     pub oom_killed: bool,
     pub at: SystemTime,
 }
 
-/// Whose processes a container sees besides its own.
+/// The PID namespace of a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Processes {
-    /// Nobody's.
+    /// Its own namespace.
     Own,
-    /// Those of the container with this process.
+    /// The namespace of the container with this PID.
     Of(i32),
-    /// Those of the machine.
+    /// The host's namespace.
     Host,
 }

@@ -1,17 +1,17 @@
 //! Containers under an OCI runtime (`runc`, or `crun` where that is what the host has and can start).
 //!
-//! - [`api`]: what the kubelet needs of a runtime
-//! - [`config`]: what a container is, resolved to the last detail by the kubelet
+//! - [`api`]: the runtime interface that the kubelet uses
+//! - [`config`]: a container's configuration, fully resolved by the kubelet
 //! - [`runc`]: containers by a runtime program; every process of a cluster is a child of the cluster's server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
 //! - `rootfs`: the host's programs, and nothing else of the host
-//! - `exec`: commands inside a container; `attach`: talking to the container itself; `console`: terminals of commands
-//! - `log`: what containers print, kept in files with times
+//! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
+//! - `log`: container logs, in files with timestamps
 //! - `cgroup`: limits, where the host lets us set them
-//! - [`usage`]: what containers use
-//! - `standstill`: freezing containers by signals, where it does not
-//! - `syncs`: what containers sync, for whoever has to know what is on a disk; `renames`: files that take the place of others
-//! - `socket`: what the runtime program hands over
+//! - [`usage`]: resource usage of containers
+//! - `standstill`: freezing containers with signals, where cgroups are not writable
+//! - `syncs`: observing container syncs, to simulate power loss; `renames`: files that replace others
+//! - `socket`: receiving file descriptors from the runtime program
 
 pub mod api;
 mod attach;

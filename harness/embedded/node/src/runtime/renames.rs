@@ -15,7 +15,7 @@ use nix::errno::Errno;
 use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
 use nix::libc::{AT_FDCWD, PATH_MAX};
 
-/// How often a path is looked up while others rename files, which the kernel notices.
+/// Attempts to resolve a path; concurrent renames make the kernel fail the lookup with `EAGAIN`.
 const ATTEMPTS: u32 = 100;
 
 /// A path as a process gives it to the kernel.
@@ -28,7 +28,7 @@ pub struct Name {
 }
 
 impl Name {
-    /// One that begins where the process works.
+    /// A path relative to the process's working directory.
     #[cfg(target_arch = "x86_64")]
     pub fn plain(text: u64) -> Self {
         Self { directory: AT_FDCWD.cast_unsigned(), text }
@@ -43,7 +43,7 @@ impl Name {
 /// The regular file at `from`, if something is at `to` that it replaces.
 ///
 /// # Errors
-/// The memory or the files of the process cannot be looked at, or it is gone.
+/// The memory or the files of the process cannot be read, or it has exited.
 pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>> {
     let memory = File::open(format!("/proc/{process}/mem"))?;
     // As the process sees it: a link there must not lead to files of this machine.
@@ -51,7 +51,7 @@ pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>
     let find = |name: Name| -> io::Result<Option<OwnedFd>> {
         let Some(path) = path_in(&memory, name.text) else { return Ok(None) };
         let begins_at = match name.directory.cast_signed() {
-            // The kernel does not look at the descriptor then, which may be none.
+            // For an absolute path the kernel ignores the descriptor, which may be invalid.
             _ if path.is_absolute() => return Ok(find_in(&root, &path)),
             AT_FDCWD => format!("/proc/{process}/cwd"),
             descriptor => format!("/proc/{process}/fd/{descriptor}"),
@@ -60,11 +60,11 @@ pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>
     };
     let (Some(_), Some(found)) = (find(to)?, find(from)?) else { return Ok(None) };
     let place = format!("/proc/self/fd/{}", found.as_raw_fd());
-    // To open anything else may block or do something.
+    // Opening anything else may block or have side effects.
     if fs::metadata(&place)?.is_file() { File::open(place).map(Some) } else { Ok(None) }
 }
 
-/// A text that ends with a zero. `None` where there is none: then the kernel refuses the call.
+/// Reads a NUL-terminated path. `None` if there is none: the kernel then rejects the call.
 fn path_in(memory: &File, at: u64) -> Option<PathBuf> {
     let mut bytes = vec![0; usize::try_from(PATH_MAX).ok()?];
     let count = memory.read_at(&mut bytes, at).ok()?;
@@ -72,7 +72,7 @@ fn path_in(memory: &File, at: u64) -> Option<PathBuf> {
     (!text.is_empty()).then(|| PathBuf::from(OsStr::from_bytes(text)))
 }
 
-/// What is at a path below `root`; a link at its end is not followed.
+/// Opens a path below `root` with `O_PATH`; a trailing symlink is not followed.
 fn find_in(root: &File, path: &Path) -> Option<OwnedFd> {
     let resolve = ResolveFlag::RESOLVE_IN_ROOT | ResolveFlag::RESOLVE_NO_MAGICLINKS;
     let flags = OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC;

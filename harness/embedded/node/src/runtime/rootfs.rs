@@ -45,7 +45,7 @@ const DIRECTORIES: [(&str, u32); 18] = [
     ("proc", 0o755),
     ("root", 0o700),
     ("run", 0o755),
-    // PostgreSQL's programs meet there, whoever runs them.
+    // PostgreSQL's socket directory, writable by any user.
     ("run/postgresql", 0o1777),
     ("srv", 0o755),
     ("sys", 0o755),
@@ -94,8 +94,8 @@ pub fn is_everywhere(id: u32) -> bool {
     id < 100 || id == 65534
 }
 
-/// What an image has of `/etc/passwd` or `/etc/group`: the system's accounts and those that installed programs need, such as
-/// `postgres`, but neither the machine's people nor the groups that they are in.
+/// Filters `/etc/passwd` or `/etc/group` for an image: keeps system accounts and those of installed programs, such as
+/// `postgres`, and drops the host's regular users and group memberships.
 fn accounts(text: &str) -> String {
     let mut kept = String::new();
     for line in text.lines() {
@@ -112,7 +112,8 @@ fn accounts(text: &str) -> String {
     kept
 }
 
-/// Images know the users that they run as, and programs such as PostgreSQL's refuse to run as one without a name.
+/// Adds the container's user to `passwd` if missing: programs such as PostgreSQL refuse to run as a user without a
+/// name.
 fn name_user(passwd: &Path, user: &User) -> io::Result<()> {
     let mut text = fs::read_to_string(passwd).unwrap_or_default();
     let (uid, gid) = (user.uid, user.gid);
@@ -124,8 +125,8 @@ fn name_user(passwd: &Path, user: &User) -> io::Result<()> {
     fs::write(passwd, text)
 }
 
-/// Mounts of a directory of the host. Nothing can be mounted on what a read-only directory does not have, so where a volume
-/// needs a place in it, it is made anew with everything that the host's has.
+/// The mounts for a host directory. A mount point cannot be created in a read-only directory, so if a volume needs one
+/// there, the directory is recreated and its entries are mounted one by one.
 fn programs(root: &Path, directory: &Path, targets: &[&Path]) -> io::Result<Vec<Mount>> {
     if !lacks_any(directory, targets) {
         return Ok(vec![read_only(directory.to_owned())]);
@@ -152,7 +153,7 @@ fn lacks_any(directory: &Path, targets: &[&Path]) -> bool {
     targets.iter().any(|target| target.starts_with(directory) && fs::symlink_metadata(target).is_err())
 }
 
-/// Makes a directory with a link to each entry of `original`, where a link to all of it would leave no place for more.
+/// Creates a directory with a symlink to each entry of `original`; a single symlink would not allow adding entries.
 fn links(directory: &Path, original: &Path) -> io::Result<()> {
     fs::create_dir(directory)?;
     for entry in fs::read_dir(original)? {
@@ -208,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn people_of_the_machine_are_not_in_a_container() {
+    fn host_users_are_not_in_a_container() {
         for (text, expected) in [
             ("root:x:0:0:root:/root:/bin/bash\n", "root:x:0:0:root:/root:/bin/bash\n"),
             (

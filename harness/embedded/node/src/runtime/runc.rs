@@ -1,7 +1,7 @@
-//! Containers by `runc` or `crun`.
+//! Runs containers with `runc` or `crun`.
 //!
-//! The runtime program starts a container and goes; the container's first process then is a child of ours, because this
-//! process collects orphans. Signals, waiting and removal need no program.
+//! The runtime program starts a container and exits; the container's first process then becomes a child of this
+//! process, which is a subreaper. Signalling, waiting and removal do not need the program.
 
 use std::collections::HashMap;
 use std::fs;
@@ -36,8 +36,8 @@ use crate::programs::find_program;
 /// Programs that can run containers, the preferred one first: `crun` refuses hosts that mix cgroup versions.
 const PROGRAMS: [&str; 2] = ["runc", "crun"];
 
-/// How long a container's output may stay open after its end: only a process that escaped it could hold it.
-const LAST_WORDS: Duration = Duration::from_secs(1);
+/// How long a container's output may stay open after it exits: only a process that escaped it could hold it.
+const OUTPUT_DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs containers of one cluster.
 pub struct Runc {
@@ -51,21 +51,21 @@ pub struct Runc {
 }
 
 struct Container {
-    /// The first process: never another one that got its id.
+    /// A pidfd for the first process, safe against PID reuse.
     handle: Arc<OwnedFd>,
     pid: i32,
-    /// `None` of one that had ended before it was looked at.
+    /// `None` if the container exited before it was inspected.
     processes: Option<standstill::Container>,
     config: Arc<ContainerConfig>,
     exit: watch::Receiver<Option<Exit>>,
-    /// Of one that can be talked to.
+    /// Set for containers with stdin or a TTY.
     streams: Option<Arc<Streams>>,
 }
 
-/// The ends of a container's streams that are ours.
+/// This process's ends of a container's streams.
 struct Ends {
     output: Output,
-    /// Of one that has asked for it.
+    /// Set for containers with stdin and no TTY.
     stdin: Option<pipe::Sender>,
 }
 
@@ -80,10 +80,10 @@ impl Runc {
         let program = PROGRAMS.iter().find_map(|name| find_program(name)).ok_or_else(|| RuntimeError::CannotRun {
             message: format!("no container runtime: neither of {} is installed", PROGRAMS.join(", ")),
         })?;
-        fs::create_dir_all(&directory).map_err(RuntimeError::io(format!("making {}", directory.display())))?;
+        fs::create_dir_all(&directory).map_err(RuntimeError::io(format!("creating {}", directory.display())))?;
         nix::sys::prctl::set_child_subreaper(true)
-            .map_err(|errno| RuntimeError::io("becoming the parent of containers")(errno.into()))?;
-        let launcher = exec::Launcher::start().map_err(RuntimeError::io("starting the launcher of commands"))?;
+            .map_err(|errno| RuntimeError::io("becoming the subreaper of containers")(errno.into()))?;
+        let launcher = exec::Launcher::start().map_err(RuntimeError::io("starting the exec launcher"))?;
         let cgroups = Cgroups::detect(cgroup);
         if cgroups.is_none() {
             tracing::warn!("cgroups cannot be written here: containers run without limits of CPU and memory");
@@ -136,7 +136,7 @@ impl Runc {
         Ok(bundle)
     }
 
-    /// Starts the container, or leaves nothing of it; returns its first process and our ends of its streams.
+    /// Starts the container and cleans up on failure; returns its first PID and this process's ends of its streams.
     async fn create(
         &self,
         config: &ContainerConfig,
@@ -146,7 +146,7 @@ impl Runc {
         let launched = self.launch(config, &bundle, observer).await;
         if launched.is_err() {
             self.remove(&config.id).await?;
-            // The runtime may have made it already.
+            // The runtime may have created the cgroup already.
             self.cgroups.iter().for_each(|cgroups| cgroups.remove(&config.cgroup));
         }
         launched
@@ -173,9 +173,9 @@ impl Runc {
         }
         let mut stdin = None;
         if wants_input && !tty {
-            let (theirs, ours) = pipe()?;
-            command.stdin(Stdio::from(theirs));
-            stdin = Some(pipe::Sender::from_owned_fd(ours).map_err(io())?);
+            let (read_end, write_end) = pipe()?;
+            command.stdin(Stdio::from(read_end));
+            stdin = Some(pipe::Sender::from_owned_fd(write_end).map_err(io())?);
         }
         let observed = match observer {
             Some(observer) => Some((syncs::ask(bundle).map_err(io())?, observer.clone())),
@@ -198,7 +198,7 @@ impl Runc {
         Ok((pid, Ends { output, stdin }))
     }
 
-    /// Writes what the container prints to its log, and shows it to those who are attached.
+    /// Copies the container's output to its log and to attached clients.
     fn copy_output(
         &self,
         config: &ContainerConfig,
@@ -224,13 +224,13 @@ impl Runc {
         }
     }
 
-    /// The bound is the pod's, whose cgroup is there once the runtime has made that of its container.
+    /// Applies the pod's PID limit. The pod's cgroup exists once the runtime has created the container's.
     fn limit_processes(&self, config: &ContainerConfig) {
         let pod = Path::new(&config.cgroup).parent().map(|pod| pod.to_string_lossy().into_owned());
         if let (Some(cgroups), Some(pod), Some(limit)) = (&self.cgroups, pod, config.limits.pod_processes)
             && let Err(error) = cgroups.limit_processes(&pod, limit)
         {
-            tracing::warn!("container {}: its pod has no limit of processes: {error}", config.id);
+            tracing::warn!("container {}: cannot set its pod's PID limit: {error}", config.id);
         }
     }
 
@@ -244,7 +244,7 @@ impl Runc {
         running.map(named).collect()
     }
 
-    /// Does to a container's processes what may block: by their cgroup, or by signals where there is none.
+    /// Runs a blocking operation on a container's processes: through their cgroup, or with signals if there is none.
     async fn with_processes(
         &self,
         id: &str,
@@ -263,7 +263,7 @@ impl Runc {
         done.map_err(std::io::Error::other).flatten().map_err(RuntimeError::io(format!("{doing} container {id}")))
     }
 
-    /// Tells of the container's end once its last words are in its log.
+    /// Reports the container's exit once its remaining output is logged.
     fn wait(&self, config: &ContainerConfig, pid: i32, output: JoinHandle<()>) -> watch::Receiver<Option<Exit>> {
         let (sender, receiver) = watch::channel(None);
         let (cgroups, cgroup) = (self.cgroups.clone(), config.cgroup.clone());
@@ -276,9 +276,9 @@ impl Runc {
             tracing::error!("no thread to wait for a container: {error}");
         }
         tokio::spawn(async move {
-            // Without the thread above nobody can tell how it ends.
+            // Without the thread above, the exit status is unknown.
             let Ok(((code, signal), at)) = end.await else { return };
-            let _ = tokio::time::timeout(LAST_WORDS, output).await;
+            let _ = tokio::time::timeout(OUTPUT_DRAIN_TIMEOUT, output).await;
             let oom_killed = cgroups.is_some_and(|cgroups| cgroups.was_oom_killed(&cgroup));
             sender.send_replace(Some(Exit { code, signal, oom_killed, at }));
         });
@@ -287,7 +287,7 @@ impl Runc {
 }
 
 impl Drop for Runc {
-    /// Containers do not outlive who could stop them.
+    /// Kills all containers: nothing could stop them afterwards.
     fn drop(&mut self) {
         for container in self.containers.lock().values() {
             let _ = rustix::process::pidfd_send_signal(&container.handle, rustix::process::Signal::KILL);
@@ -302,7 +302,7 @@ impl Drop for Runc {
 impl ContainerRuntime for Runc {
     async fn start(&self, config: &ContainerConfig) -> Result<Started, RuntimeError> {
         let (pid, ends) = match (self.create(config, config.syncs.as_ref()).await, &config.syncs) {
-            // The runtime program or the kernel may be unable to tell of syncs.
+            // The runtime program or the kernel may not support seccomp notifications.
             (Err(RuntimeError::CannotRun { message }), Some(observer)) => {
                 let created = self.create(config, None).await?;
                 observer.unseen(message);
@@ -414,32 +414,34 @@ impl ContainerRuntime for Runc {
     }
 }
 
-/// `pid` is a child that nobody has waited for yet, so the id is still its own.
+/// Opens a pidfd. `pid` must be a child that has not been reaped, so the PID cannot have been reused.
 pub(super) fn handle_of(pid: i32) -> std::io::Result<OwnedFd> {
     let pid = rustix::process::Pid::from_raw(pid).ok_or(std::io::ErrorKind::InvalidInput)?;
     Ok(rustix::process::pidfd_open(pid, rustix::process::PidfdFlags::empty())?)
 }
 
-/// Blocks until the process has ended. A shell's code, and the signal if one ended it.
+/// Blocks until the process exits. Returns the exit code in shell convention, and the signal if one killed it.
 pub(super) fn reap(pid: i32) -> (i32, Option<i32>) {
     loop {
         return match waitpid(Pid::from_raw(pid), None) {
             Ok(WaitStatus::Exited(_, code)) => (code, None),
             Ok(WaitStatus::Signaled(_, signal, _)) => (128 + signal as i32, Some(signal as i32)),
             Ok(_) | Err(Errno::EINTR) => continue,
-            // Somebody else collected it: how it ended is lost.
+            // Reaped elsewhere: the exit status is lost.
             Err(_) => (255, None),
         };
     }
 }
 
-/// The runtime program's last words, without its own prefixes.
+/// The runtime program's last log message, without its own prefixes.
 fn refusal(log: &Path) -> String {
     let text = fs::read_to_string(log).unwrap_or_default();
     let last = text.lines().rev().find_map(|line| {
         let message = line.split_once("msg=\"")?.1.rsplit_once('"')?.0;
         Some(message.replace("\\\"", "\"").replace("\\\\", "\\"))
     });
-    let words = last.unwrap_or_else(|| text.lines().last().unwrap_or("the runtime gave no reason").to_owned());
-    format!("failed to create containerd task: failed to create shim task: OCI runtime create failed: {words}: unknown")
+    let reason = last.unwrap_or_else(|| text.lines().last().unwrap_or("the runtime gave no reason").to_owned());
+    format!(
+        "failed to create containerd task: failed to create shim task: OCI runtime create failed: {reason}: unknown"
+    )
 }

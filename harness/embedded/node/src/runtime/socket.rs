@@ -1,4 +1,4 @@
-//! Sockets through which the runtime program hands over what it has made: a container's terminal, its system calls.
+//! Sockets over which the runtime program sends file descriptors: a container's terminal or its seccomp listener.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,18 +17,18 @@ pub struct RuntimeSocket {
 }
 
 impl RuntimeSocket {
-    /// Makes a socket in a directory of ours.
+    /// Binds a socket in a directory that this process owns.
     pub fn bind(directory: &Path, name: &'static str) -> io::Result<Self> {
         let directory = File::open(directory)?;
         Ok(Self { listener: UnixListener::bind(short_path(&directory, name))?, directory, name })
     }
 
-    /// As the runtime program can reach it.
+    /// The path at which the runtime program can reach the socket.
     pub fn path(&self) -> PathBuf {
         short_path(&self.directory, self.name)
     }
 
-    /// What was sent, once the runtime program has ended well.
+    /// The received descriptor. Call this after the runtime program has exited successfully.
     pub fn descriptor(self) -> io::Result<OwnedFd> {
         self.listener.set_nonblocking(true)?;
         let (stream, _) = self.listener.accept()?;

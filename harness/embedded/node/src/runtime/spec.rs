@@ -61,7 +61,7 @@ const FURTHER_CAPABILITIES: [&str; 27] = [
 ];
 
 /// Capabilities that reach beyond a container: to mounts that name the machine's disks, to its kernel, clock and logs.
-const OF_MACHINE: [&str; 15] = [
+const HOST_CAPABILITIES: [&str; 15] = [
     "AUDIT_CONTROL",
     "BLOCK_SUSPEND",
     "BPF",
@@ -166,8 +166,8 @@ pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<
     })
 }
 
-/// Has the kernel tell of the container's syncs through the socket at `listener`. What is refused stays refused.
-pub fn tell_syncs(spec: &mut Value, listener: &Path) {
+/// Enables seccomp notifications for the container's syncs through the socket at `listener`. Denied calls stay denied.
+pub fn notify_syncs(spec: &mut Value, listener: &Path) {
     let seccomp = &mut spec["linux"]["seccomp"];
     if seccomp.is_null() {
         *seccomp = json!({"defaultAction": "SCMP_ACT_ALLOW", "syscalls": []});
@@ -214,11 +214,11 @@ pub fn capabilities(config: &ContainerConfig) -> Vec<String> {
         _ => true,
     };
     let mut set = bounding_set(&config.capabilities, config.privileged, held);
-    set.retain(|name| config.host_access || !OF_MACHINE.contains(&name.trim_start_matches("CAP_")));
+    set.retain(|name| config.host_access || !HOST_CAPABILITIES.contains(&name.trim_start_matches("CAP_")));
     set
 }
 
-/// All of them are those that this process has to give, as with containerd.
+/// The bounding set. As with containerd, `ALL` means all capabilities that this process holds.
 fn bounding_set(wanted: &Capabilities, privileged: bool, held: impl Fn(&str) -> bool) -> Vec<String> {
     let all = || DEFAULT_CAPABILITIES.into_iter().chain(FURTHER_CAPABILITIES).map(str::to_owned);
     let plain = |name: &String| name.to_uppercase().trim_start_matches("CAP_").to_owned();
@@ -348,7 +348,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn the_privileged_get_all_that_there_is_to_give() {
+    fn privileged_containers_get_all_held_capabilities() {
         let set = bounding_set(&Capabilities::default(), true, |name| name != "SYS_RESOURCE");
         assert_eq!(set.len(), 40);
         assert!(!set.contains(&"CAP_SYS_RESOURCE".to_owned()));
@@ -362,7 +362,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn system_calls_are_refused_to_those_who_do_not_administer() {
+    fn seccomp_applies_only_to_unprivileged_containers() {
         let render = |seccomp, privileged| {
             render(&ContainerConfig { seccomp, privileged, ..config() }, &[], None)["linux"].get("seccomp").is_some()
         };
@@ -370,10 +370,10 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn syncs_are_told_beside_what_is_refused() {
+    fn sync_notifications_keep_the_deny_rules() {
         for (seccomp, expected) in [(true, &["SCMP_ACT_ERRNO", "SCMP_ACT_NOTIFY"][..]), (false, &["SCMP_ACT_NOTIFY"])] {
             let mut spec = render(&ContainerConfig { seccomp, ..config() }, &[], None);
-            tell_syncs(&mut spec, Path::new("/socket"));
+            notify_syncs(&mut spec, Path::new("/socket"));
             let filter = &spec["linux"]["seccomp"];
             let actions = filter["syscalls"].as_array().unwrap().iter().map(|rule| rule["action"].as_str().unwrap());
             assert_eq!(actions.collect::<Vec<_>>(), expected);

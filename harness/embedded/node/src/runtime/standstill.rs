@@ -1,7 +1,7 @@
-//! Containers that stand still by signals, where there are no control groups to freeze them.
+//! Freezes containers with signals where cgroups are not available.
 //!
-//! Unlike a frozen process, a stopped one is seen as stopped by a parent that asks for it, and others of the container can let
-//! it go on. Servers do neither.
+//! Unlike a frozen process, a stopped one is reported as stopped to a parent that waits for that, and other processes
+//! of the container can resume it. Servers do neither.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,16 +12,16 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-/// How long processes may take to stand still: one that waits for a disk goes on until it has been served.
+/// Timeout for stopping: a process that waits for disk I/O only stops once the I/O completes.
 const STILL_WITHIN: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(1);
 
-/// The mount namespace of a container, which is nobody else's: it tells its processes, also those of commands in it.
+/// A container's mount namespace, which is unique to it and identifies its processes, including exec commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Container(PathBuf);
 
 impl Container {
-    /// That of the container with this process.
+    /// The mount namespace of the container with this PID.
     pub fn of(pid: i32) -> io::Result<Self> {
         fs::read_link(format!("/proc/{pid}/ns/mnt")).map(Self)
     }
@@ -31,13 +31,13 @@ impl Container {
         &self.0
     }
 
-    /// Stops every process; blocks until they stand still.
+    /// Sends SIGSTOP to every process; blocks until all have stopped.
     pub fn stop(&self) -> io::Result<()> {
         let start = Instant::now();
         let mut stopped = BTreeSet::new();
         loop {
             let members = self.members();
-            // Who was not there before may have started others meanwhile.
+            // Newly seen processes may have forked others meanwhile.
             let newcomers: Vec<i32> = members.iter().copied().filter(|pid| stopped.insert(*pid)).collect();
             newcomers.iter().for_each(|pid| signal(*pid, Signal::SIGSTOP));
             if newcomers.is_empty() && members.iter().all(|pid| is_still(*pid)) {
@@ -50,7 +50,7 @@ impl Container {
         }
     }
 
-    /// Lets every process go on.
+    /// Sends SIGCONT to every process.
     pub fn go_on(&self) -> io::Result<()> {
         self.members().into_iter().for_each(|pid| signal(pid, Signal::SIGCONT));
         Ok(())
@@ -63,13 +63,13 @@ impl Container {
     }
 }
 
-/// One that is gone needs none.
+/// Sends a signal; a process that has exited is ignored.
 fn signal(pid: i32, signal: Signal) {
     let _ = kill(Pid::from_raw(pid), signal);
 }
 
-/// Whether a process that was told to stop does nothing more: it has stopped or ended, or waits in the kernel and stops
-/// before it returns from there.
+/// Whether a process that was sent SIGSTOP is inactive: it has stopped or exited, or is blocked in the kernel and will
+/// stop before returning.
 fn is_still(pid: i32) -> bool {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     // The name, in parentheses, may contain anything.
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_was_stopped_stands_still_until_it_may_go_on() {
+    fn sigstop_stops_a_process_until_sigcont() {
         let mut child = std::process::Command::new("sleep").arg("100").spawn().unwrap();
         let pid = child.id().cast_signed();
         let until = |wanted: bool| {

@@ -1,6 +1,6 @@
-//! What containers sync, told before it is done (seccomp_unotify(2)).
+//! Observes container syncs before they execute (seccomp_unotify(2)).
 //!
-//! The kernel holds a process at such a system call until it is answered, and the answer is always to go on.
+//! The kernel blocks a process in such a system call until it gets a response, which is always to continue.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -19,7 +19,7 @@ use super::renames::{self, Name};
 use super::socket::RuntimeSocket;
 use super::spec;
 
-/// The system calls that are told. `sync_file_range` is none of them: it promises nothing for the loss of power.
+/// The intercepted system calls. `sync_file_range` is not one: it guarantees nothing on power loss.
 pub const SYSTEM_CALLS: [&str; 8] =
     ["fdatasync", "fsync", "msync", "rename", "renameat", "renameat2", "sync", "syncfs"];
 
@@ -32,28 +32,28 @@ const MS_SYNC: u64 = 4;
 nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);
 nix::ioctl_readwrite!(answer_call, b'!', 1, seccomp_notif_resp);
 
-/// Adds to the bundle of a container that its syncs are to be told, and returns where.
+/// Enables sync notifications in a container's bundle, and returns the socket that will receive the listener.
 pub fn ask(bundle: &Path) -> io::Result<RuntimeSocket> {
     let socket = RuntimeSocket::bind(bundle, "syncs")?;
     let path = bundle.join("config.json");
     let mut config: Value = serde_json::from_slice(&fs::read(&path)?)?;
-    spec::tell_syncs(&mut config, &socket.path());
+    spec::notify_syncs(&mut config, &socket.path());
     fs::write(path, config.to_string())?;
     Ok(socket)
 }
 
-/// What a process has to wait for.
+/// What a system call syncs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Synced {
     Nothing,
-    /// What it has open with this descriptor.
+    /// The file open on this descriptor.
     Opened(u64),
     /// A file that may take the place of another one: both names.
     Renamed([Name; 2]),
     Everything,
 }
 
-/// Tells the syncs of a container until its last process is gone.
+/// Reports a container's syncs to `observer` until its last process exits.
 pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()> {
     let serve = move || {
         while is_called(&calls, PollTimeout::NONE) {
@@ -63,16 +63,16 @@ pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()>
     std::thread::Builder::new().name("syncs".into()).stack_size(256 << 10).spawn(serve).map(drop)
 }
 
-/// Answers all who wait now. Those who sync everything need that only once.
+/// Answers all pending calls. Calls that sync everything share one notification.
 fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver) {
     let mut waiting = Vec::new();
     while is_called(calls, PollTimeout::ZERO) {
-        // Whoever has called may be dead by now.
+        // The caller may have died meanwhile.
         waiting.extend(receive(calls).map(|call| (synced(c_long::from(call.data.nr), call.data.args), call)));
     }
     let (of_all, others): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(what, _)| *what == Synced::Everything);
     for (what, call) in others {
-        tell(what, call.pid, observer);
+        notify(what, call.pid, observer);
         go_on(calls, call.id);
     }
     if !of_all.is_empty() {
@@ -81,7 +81,7 @@ fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver) {
     }
 }
 
-/// Waits for a call. `false` when the time is over, or once nobody is left to make one.
+/// Waits for a call. `false` on timeout, or once no process is left.
 fn is_called(calls: &OwnedFd, timeout: PollTimeout) -> bool {
     loop {
         let mut polled = [PollFd::new(calls.as_fd(), PollFlags::POLLIN)];
@@ -95,7 +95,7 @@ fn is_called(calls: &OwnedFd, timeout: PollTimeout) -> bool {
 
 #[allow(unsafe_code)]
 fn receive(calls: &OwnedFd) -> Option<seccomp_notif> {
-    // The kernel refuses one that is not empty.
+    // The kernel requires a zeroed struct.
     let data = seccomp_data { nr: 0, arch: 0, instruction_pointer: 0, args: [0; 6] };
     let mut call = seccomp_notif { id: 0, pid: 0, flags: 0, data };
     // SAFETY: the descriptor is open for as long as it is borrowed, and the kernel writes nothing but `call`.
@@ -128,8 +128,8 @@ fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
     }
 }
 
-fn tell(what: Synced, process: u32, observer: &dyn SyncObserver) {
-    let told = match what {
+fn notify(what: Synced, process: u32, observer: &dyn SyncObserver) {
+    let notified = match what {
         Synced::Nothing => Ok(()),
         Synced::Everything => {
             observer.all();
@@ -143,7 +143,7 @@ fn tell(what: Synced, process: u32, observer: &dyn SyncObserver) {
             None => observer.directory(Path::new(&opened(process, descriptor))),
         }),
     };
-    if let Err(error) = told
+    if let Err(error) = notified
         // The process is gone, or has no such descriptor.
         && error.kind() != io::ErrorKind::NotFound
         && error.raw_os_error() != Some(libc::ESRCH)
@@ -153,12 +153,12 @@ fn tell(what: Synced, process: u32, observer: &dyn SyncObserver) {
     }
 }
 
-/// Where a process has what it calls by a descriptor. The kernel, too, looks at no more than 32 bits.
+/// The `/proc` path of a process's descriptor. The kernel, too, uses only the low 32 bits.
 fn opened(process: u32, descriptor: u64) -> String {
     format!("/proc/{process}/fd/{}", descriptor & u64::from(u32::MAX))
 }
 
-/// What a process has open, if it is a regular file: to open anything else may block or do something.
+/// Opens a process's descriptor if it is a regular file: opening anything else may block or have side effects.
 fn regular_file(process: u32, descriptor: u64) -> io::Result<Option<File>> {
     let path = opened(process, descriptor);
     if !fs::metadata(&path)?.is_file() {
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn system_calls_tell_what_is_synced() {
+    fn system_calls_are_classified_by_what_they_sync() {
         let renamed = Synced::Renamed([Name::at(1, 2), Name::at(3, 4)]);
         for (number, arguments, expected) in [
             (libc::SYS_fsync, [7, 0, 0, 0, 0, 0], Synced::Opened(7)),

@@ -1,7 +1,7 @@
-//! What containers use: by their control groups, or by their processes where there are none.
+//! Resource usage of containers: from their cgroups, or from their processes if there are none.
 //!
-//! Kubernetes counts cached files that are in use, too. Here pods share the machine's programs, whose pages would count for
-//! whoever reads them first, so only what processes have written to memory counts.
+//! Kubernetes also counts active page cache. Here pods share the host's programs, whose pages would be charged to the
+//! first reader, so only memory that processes have written counts.
 
 use std::collections::HashMap;
 use std::fs;
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use nix::unistd::{SysconfVar, sysconf};
 
-/// What a container has used of the machine.
+/// A container's CPU and memory usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// CPU time since its start.
@@ -19,7 +19,7 @@ pub struct Usage {
     pub memory: u64,
 }
 
-/// By the directories of a control group, one for each hierarchy. `None` where it is gone.
+/// Reads usage from a cgroup's directories, one per hierarchy. `None` if the cgroup no longer exists.
 pub fn of_cgroup(directories: impl Iterator<Item = PathBuf>) -> Option<Usage> {
     let directories: Vec<PathBuf> = directories.collect();
     let number = |file: &str| {
@@ -40,8 +40,8 @@ fn entry(file: &Path, key: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(' ')?.trim().parse().ok())
 }
 
-/// By all processes of this machine, each told by its mount namespace. Of those that have ended only the time counts that their
-/// parents know of.
+/// Sums the usage of all host processes by mount namespace. Exited processes count only through their parents' child
+/// CPU time.
 pub fn of_processes() -> HashMap<PathBuf, Usage> {
     let unit = |variable| sysconf(variable).ok().flatten().and_then(|value| u64::try_from(value).ok()).unwrap_or(1);
     let (ticks, page) = (unit(SysconfVar::CLK_TCK), unit(SysconfVar::PAGE_SIZE));
@@ -58,7 +58,7 @@ pub fn of_processes() -> HashMap<PathBuf, Usage> {
     usage
 }
 
-/// Of `/proc/PID/stat`, see proc(5): the CPU time of a process and its ended children, in ticks.
+/// Parses `/proc/PID/stat`, see proc(5): the CPU time of a process and its exited children, in ticks.
 fn time(stat: &str) -> Option<u64> {
     // The name, in parentheses, may contain anything. What follows begins with the third field.
     let fields = stat.rsplit_once(')')?.1.split_whitespace();
@@ -66,7 +66,7 @@ fn time(stat: &str) -> Option<u64> {
     fields.skip(14 - 3).take(4).map(|field| field.parse::<u64>().ok()).sum()
 }
 
-/// Of `/proc/PID/statm`: the pages that are resident and shared with no file.
+/// Parses `/proc/PID/statm`: the resident pages that are not file-backed.
 fn pages(statm: &str) -> Option<u64> {
     let mut fields = statm.split_whitespace().skip(1).map(|field| field.parse::<u64>().ok());
     let (resident, shared) = (fields.next()??, fields.next()??);
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn both_versions_of_control_groups_tell_the_same() {
+    fn cgroup_v1_and_v2_report_the_same_usage() {
         let expected = Some(Usage { cpu: Duration::from_millis(1500), memory: 700 });
         let stat = "cache 300\nrss 1\nshmem 1\ntotal_rss 600\ntotal_shmem 100\n";
         assert_eq!(cgroup(&[("cpuacct.usage", "1500000000\n"), ("memory.stat", stat)]), expected);

@@ -27,7 +27,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 pub const NODE: &str = "node-1";
-/// One that has no pods but those that a test puts there.
+/// A second node, with only the pods that a test puts there.
 pub const OTHER_NODE: &str = "node-2";
 pub const NODE_ADDRESS: [u8; 4] = [10, 200, 0, 1];
 pub const POD_ADDRESS: [u8; 4] = [10, 244, 1, 2];
@@ -35,12 +35,12 @@ pub const POD_ADDRESS: [u8; 4] = [10, 244, 1, 2];
 /// How long a test waits for what is bound to happen.
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// Containers that do what their arguments say: `exit N` ends at once, `refuse` cannot be started, `stubborn` ignores
-/// SIGTERM; anything else runs until it is told to end. Commands do the same.
+/// A runtime whose containers follow their arguments: `exit N` exits immediately, `refuse` cannot be started,
+/// `stubborn` ignores SIGTERM; anything else runs until it is signalled. Commands do the same.
 #[derive(Default)]
 pub struct FakeRuntime {
     containers: Mutex<HashMap<String, watch::Sender<Option<Exit>>>>,
-    /// Everything that was asked, in order.
+    /// All calls, in order.
     asked: Mutex<Vec<String>>,
     configs: Mutex<Vec<ContainerConfig>>,
 }
@@ -141,7 +141,7 @@ impl ContainerRuntime for FakeRuntime {
     }
 }
 
-/// Notes who is attached.
+/// Records which pods are attached.
 #[derive(Default)]
 pub struct FakeNetwork {
     pub attached: Mutex<Vec<String>>,
@@ -241,12 +241,12 @@ impl TestNode {
         Api::delete(&self.store, &Actor::system("test"), &PODS, "ns", "p", &options).unwrap();
     }
 
-    /// The pod as soon as it is as wanted.
+    /// Waits until the pod satisfies `wanted`.
     pub async fn pod(&self, wanted: impl Fn(&Value) -> bool) -> Object {
         self.pod_named("p", wanted).await
     }
 
-    /// Another pod of the namespace as soon as it is as wanted.
+    /// Waits until the named pod satisfies `wanted`.
     pub async fn pod_named(&self, name: &str, wanted: impl Fn(&Value) -> bool) -> Object {
         self.until(name, |pod| pod.filter(|pod| wanted(pod)).cloned()).await
     }
@@ -271,7 +271,7 @@ impl TestNode {
         })
     }
 
-    /// How often events of this reason were told.
+    /// How often events with this reason were recorded.
     pub fn times(&self, reason: &str) -> i64 {
         let events = self.store.list(&CORE_EVENTS, None).0;
         let of_reason = events.iter().filter(|event| event["reason"] == reason);
@@ -283,7 +283,7 @@ impl TestNode {
         let mut watcher = self.store.watch(&CORE_EVENTS, None, self.store.revision()).unwrap();
         let waiting = async {
             loop {
-                if let Some((_, message)) = self.events().into_iter().find(|(told, _)| told == reason) {
+                if let Some((_, message)) = self.events().into_iter().find(|(event_reason, _)| event_reason == reason) {
                     return message;
                 }
                 watcher.next().await.unwrap();

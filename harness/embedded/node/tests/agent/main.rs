@@ -1,4 +1,4 @@
-//! The kubelet over a store, with containers and a network that only pretend.
+//! Tests of the kubelet against a store, with a fake runtime and network.
 
 mod fakes;
 mod nodes;
@@ -81,7 +81,7 @@ async fn init_containers_run_one_after_the_other_before_the_rest() {
 }
 
 #[tokio::test]
-async fn what_does_not_obey_is_killed_after_the_grace_period() {
+async fn container_ignoring_sigterm_is_killed_after_the_grace_period() {
     let node = TestNode::start();
     node.create(&["stubborn"], |spec| {
         spec["containers"][0]["lifecycle"] = json!({"preStop": {"exec": {"command": ["exit", "0"]}}});
@@ -96,7 +96,7 @@ async fn what_does_not_obey_is_killed_after_the_grace_period() {
 }
 
 #[tokio::test]
-async fn forced_deletion_waits_for_nobody() {
+async fn forced_deletion_skips_the_grace_period() {
     let node = TestNode::start();
     node.create(&["stubborn"], |_| {});
     node.pod(object::pod_is_ready).await;
@@ -180,7 +180,7 @@ async fn held_containers_stay_down_until_they_are_released() {
 }
 
 #[tokio::test]
-async fn nobody_can_attach_to_a_container_that_has_ended() {
+async fn attaching_to_an_exited_container_fails() {
     for (word, stdin, is_attachable) in [("run", false, true), ("exit", false, false), ("exit", true, false)] {
         let node = TestNode::start();
         node.create(&[word, "0"], |spec| {

@@ -10,7 +10,7 @@ fn restarts(pod: &Value) -> Option<i64> {
     object::int_at(pod, "/status/containerStatuses/0/restartCount")
 }
 
-/// As the node controller does when a node falls silent.
+/// Marks the pod not ready, as the node controller does when heartbeats stop.
 fn mark_unready(node: &TestNode) {
     Api::modify(&node.store, &Actor::system("test"), &PODS, "ns", "p", "status", &mut |pod| {
         for condition in pod["status"]["conditions"].as_array_mut().unwrap() {
@@ -24,13 +24,13 @@ fn mark_unready(node: &TestNode) {
 }
 
 #[tokio::test]
-async fn what_ran_on_a_stopped_node_is_dead_and_nobody_says_so() {
+async fn stopping_a_node_kills_containers_without_a_status_update() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     let before = node.pod(object::pod_is_ready).await;
     node.agent.stop_node(NODE).await.unwrap();
     assert_eq!(node.runtime.asked(), ["start c-0", "signal 9 c-0", "remove c-0"]);
-    assert_eq!(*node.pod(|_| true).await, *before, "the API was told of it");
+    assert_eq!(*node.pod(|_| true).await, *before, "the pod's status was updated");
     // The address stays taken: packets to it are lost rather than refused.
     assert_eq!(node.network.attached.lock().len(), 1);
     node.delete(0);
@@ -38,7 +38,7 @@ async fn what_ran_on_a_stopped_node_is_dead_and_nobody_says_so() {
     assert!(node.agent.freeze_node(NODE).await.unwrap_err().contains("is stopped"));
     assert!(node.agent.hold("ns", "p", "c").await.unwrap_err().contains("no node runs pod ns/p"));
     assert!(node.agent.stop_node("other").await.unwrap_err().contains("no node \"other\""));
-    assert!(object::is_deleting(node.pod(|_| true).await.as_ref()), "a pod went although its kubelet is away");
+    assert!(object::is_deleting(node.pod(|_| true).await.as_ref()), "a pod was removed although its kubelet is down");
 }
 
 #[tokio::test]
@@ -104,7 +104,7 @@ async fn pods_forgotten_while_a_node_was_off_leave_nothing_there() {
 }
 
 #[tokio::test]
-async fn a_pod_that_is_being_ended_when_the_power_goes_is_ended_later() {
+async fn termination_resumes_after_power_loss() {
     let node = TestNode::start();
     node.create(&["stubborn"], |_| {});
     node.pod(object::pod_is_ready).await;
@@ -120,7 +120,7 @@ async fn a_pod_that_is_being_ended_when_the_power_goes_is_ended_later() {
 }
 
 #[tokio::test]
-async fn a_frozen_node_does_nothing_until_it_goes_on() {
+async fn frozen_node_does_nothing_until_resumed() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     let before = node.pod(object::pod_is_ready).await;
@@ -129,14 +129,14 @@ async fn a_frozen_node_does_nothing_until_it_goes_on() {
     assert!(node.agent.hold("ns", "p", "c").await.unwrap_err().contains("is frozen"));
     mark_unready(&node);
     node.agent.return_node(NODE).await.unwrap();
-    // The kubelet knows better, and nothing was started anew.
+    // The kubelet corrects the status, and nothing was restarted.
     let after = node.pod(object::pod_is_ready).await;
     assert_eq!((restarts(&after), object::uid(&after)), (Some(0), object::uid(&before)));
     assert_eq!(node.runtime.asked(), ["start c-0", "freeze c-0", "freeze c-0", "thaw c-0"]);
 }
 
 #[tokio::test]
-async fn what_was_asked_of_a_frozen_node_is_done_when_it_goes_on() {
+async fn frozen_node_applies_changes_when_resumed() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     node.pod(object::pod_is_ready).await;
@@ -166,7 +166,7 @@ async fn a_frozen_node_can_be_stopped() {
 }
 
 #[tokio::test]
-async fn a_disconnected_node_runs_on_and_hears_later_what_became_of_its_pods() {
+async fn disconnected_node_keeps_running_and_catches_up() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     let before = node.pod(object::pod_is_ready).await;
@@ -174,13 +174,13 @@ async fn a_disconnected_node_runs_on_and_hears_later_what_became_of_its_pods() {
     node.agent.disconnect_node(NODE).await.unwrap();
     node.agent.disconnect_node(NODE).await.unwrap();
     assert!(node.agent.freeze_node(NODE).await.unwrap_err().contains("disconnected"));
-    // The kubelet restarts what ends, and nobody hears of it.
+    // The kubelet restarts the container without reporting it.
     node.agent.hold("ns", "p", "c").await.unwrap();
     node.agent.release("ns", "p", "c").await.unwrap();
     while !node.runtime.asked().contains(&"start c-1".to_owned()) {
         tokio::task::yield_now().await;
     }
-    assert_eq!(*node.pod(|_| true).await, *before, "the API was told of it");
+    assert_eq!(*node.pod(|_| true).await, *before, "the pod's status was updated");
     assert_eq!(node.events(), events);
     mark_unready(&node);
     node.agent.return_node(NODE).await.unwrap();
@@ -199,7 +199,7 @@ async fn a_disconnected_node_runs_on_and_hears_later_what_became_of_its_pods() {
 }
 
 #[tokio::test]
-async fn a_disconnected_node_ends_what_was_replaced_and_starts_what_came() {
+async fn reconnected_node_stops_replaced_pods_and_starts_new_ones() {
     let node = TestNode::start();
     node.create(&["run"], |_| {});
     node.pod(object::pod_is_ready).await;

@@ -1,4 +1,4 @@
-//! What containers may do to their volumes, and what the kubelet does to them.
+//! Tests of volume mounts, ownership, attachment and limits.
 
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -89,7 +89,7 @@ fn mount_claim(spec: &mut Value) {
     spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
 }
 
-/// Creates pod `ns/q` as another one is, on this node.
+/// Creates pod `ns/q` with the spec of `pod`, on the given node.
 fn create_like(node: &TestNode, pod: &Value, on: &str) {
     let mut spec = pod["spec"].clone();
     spec["nodeName"] = on.into();
@@ -138,7 +138,7 @@ async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_t
 }
 
 #[tokio::test]
-async fn syncs_are_told_of_containers_that_use_a_disk() {
+async fn syncs_are_observed_for_containers_that_use_a_disk() {
     for (access_mode, is_mounted, expected) in
         [("ReadWriteOnce", true, true), ("ReadWriteOnce", false, false), ("ReadWriteMany", true, false)]
     {
@@ -151,8 +151,8 @@ async fn syncs_are_told_of_containers_that_use_a_disk() {
             }
         });
         node.pod(object::pod_is_ready).await;
-        let is_told = node.runtime.configs()[0].syncs.is_some();
-        assert_eq!(is_told, expected, "{access_mode}, mounted: {is_mounted}");
+        let is_observed = node.runtime.configs()[0].syncs.is_some();
+        assert_eq!(is_observed, expected, "{access_mode}, mounted: {is_mounted}");
     }
 }
 

@@ -32,21 +32,21 @@ fn main() -> ExitCode {
     tests![
         the_security_context_holds_inside,
         the_default_profile_refuses_system_calls_and_lets_programs_work,
-        a_container_cannot_put_a_link_in_the_place_of_its_last_words,
+        a_container_cannot_replace_its_termination_log_with_a_symlink,
         signals_end_a_container_and_nothing_of_it_stays,
         volumes_and_memory_file_systems_are_mounted_as_asked,
         commands_run_inside_with_their_output_and_exit_code,
         a_program_that_does_not_exist_is_refused_with_the_reason,
         commands_are_as_restricted_as_their_container,
         commands_get_a_terminal_when_they_ask_for_one,
-        a_container_can_be_talked_to_with_and_without_a_terminal,
+        attach_works_with_and_without_a_terminal,
         commands_that_cannot_start_say_why_and_abandoned_ones_end,
         redis_works_without_privileges_on_a_read_only_root,
         jetstream_works_without_privileges_on_a_read_only_root,
-        postgresql_makes_its_database_at_the_first_start_whoever_it_runs_as,
+        postgresql_creates_its_database_on_first_start_as_any_user,
         a_starting_command_has_nothing_that_its_container_could_read,
         containers_of_a_pod_share_its_limit_of_processes,
-        the_privileged_reach_the_machine_only_where_that_is_allowed,
+        privileged_containers_reach_the_host_only_with_host_access,
         a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone,
         only_what_is_synced_outlives_the_loss_of_power,
     ]
@@ -94,7 +94,7 @@ async fn ended(mut exit: watch::Receiver<Option<Exit>>) -> Exit {
     ended.expect("the container ends in time").unwrap().clone().unwrap()
 }
 
-/// Runs a container to its end: how it ended, and what it printed.
+/// Runs a container to completion; returns its exit status and output.
 async fn run(runtime: &Runc, config: &ContainerConfig) -> (Exit, String) {
     let started = runtime.start(config).await.unwrap();
     let exit = ended(started.exit.clone()).await;
@@ -173,7 +173,7 @@ async fn volumes_and_memory_file_systems_are_mounted_as_asked() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn a_container_cannot_put_a_link_in_the_place_of_its_last_words() {
+async fn a_container_cannot_replace_its_termination_log_with_a_symlink() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
     let source = dir.path().join("message");
@@ -185,7 +185,7 @@ async fn a_container_cannot_put_a_link_in_the_place_of_its_last_words() {
     let kind = MountKind::Bind { source: source.clone() };
     config.mounts = vec![Mount { target: "/dev/termination-log".into(), kind, read_only: false }];
     run(&runtime, &config).await;
-    assert!(std::fs::symlink_metadata(&source).unwrap().is_file(), "the node agent would follow the link");
+    assert!(std::fs::symlink_metadata(&source).unwrap().is_file(), "the kubelet would follow the link");
     assert_eq!(std::fs::read_to_string(&source).unwrap(), "done\n");
 }
 
@@ -226,7 +226,7 @@ async fn a_program_that_does_not_exist_is_refused_with_the_reason() {
     assert!(!dir.path().join("runtime/bundles/absent").exists());
 }
 
-/// What a command prints and how it ends.
+/// Runs a command; returns its output and exit code.
 async fn exec(runtime: &Runc, id: &str, script: &str, tty: bool) -> (String, Result<i32, String>) {
     let command = ["sh", "-c", script].map(str::to_owned).to_vec();
     let options = ExecOptions { command, tty, stdout: true, stderr: true, ..ExecOptions::default() };
@@ -297,7 +297,7 @@ async fn commands_get_a_terminal_when_they_ask_for_one() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn a_container_can_be_talked_to_with_and_without_a_terminal() {
+async fn attach_works_with_and_without_a_terminal() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
     for (id, tty, script, expected) in [
@@ -308,14 +308,14 @@ async fn a_container_can_be_talked_to_with_and_without_a_terminal() {
         let config = ContainerConfig { interaction, ..container(dir.path(), id, script) };
         let started = runtime.start(&config).await.unwrap();
         let mut session = runtime.attach(id, &ExecOptions { stdin: true, tty, ..ExecOptions::default() }).unwrap();
-        let mut said = String::new();
+        let mut transcript = String::new();
         while let Some(ExecOutput::Stdout(bytes) | ExecOutput::Stderr(bytes)) = session.output.recv().await {
-            said.push_str(&String::from_utf8_lossy(&bytes));
-            if let Some(stdin) = session.stdin.take_if(|_| said == "> ") {
+            transcript.push_str(&String::from_utf8_lossy(&bytes));
+            if let Some(stdin) = session.stdin.take_if(|_| transcript == "> ") {
                 stdin.send("hello\n".into()).await.unwrap();
             }
         }
-        assert_eq!(said, expected);
+        assert_eq!(transcript, expected);
         ended(started.exit).await;
         runtime.remove(id).await.unwrap();
     }
@@ -410,7 +410,7 @@ async fn jetstream_works_without_privileges_on_a_read_only_root() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn postgresql_makes_its_database_at_the_first_start_whoever_it_runs_as() {
+async fn postgresql_creates_its_database_on_first_start_as_any_user() {
     live_test::require(Path::new("/usr/bin/pg_ctlcluster").exists(), "needs Debian's package postgresql");
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
@@ -445,7 +445,7 @@ async fn postgresql_makes_its_database_at_the_first_start_whoever_it_runs_as() {
 async fn a_starting_command_has_nothing_that_its_container_could_read() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
-    // Only the memory of this process has it, and that of the reader, which does not look at itself.
+    // The secret is only in the memory of this process and of the reader, which skips itself.
     let secret =
         format!("secret-{}", std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_nanos());
     let mut config = container(dir.path(), "reader", "");
@@ -477,7 +477,7 @@ async fn containers_of_a_pod_share_its_limit_of_processes() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
     let limited = |id: &str| {
-        // The words come once all its processes are there.
+        // It prints `ready` once all its processes have started.
         let script = "for n in $(seq 40); do sleep 1000 & done; echo ready; wait";
         let mut config = container(dir.path(), id, script);
         config.cgroup = format!("pod/{id}");
@@ -497,7 +497,7 @@ async fn containers_of_a_pod_share_its_limit_of_processes() {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn the_privileged_reach_the_machine_only_where_that_is_allowed() {
+async fn privileged_containers_reach_the_host_only_with_host_access() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
     let script = "mount -t tmpfs none /mnt 2>/dev/null && echo mounts; test -w /proc/sys/kernel/core_pattern && echo settings; \

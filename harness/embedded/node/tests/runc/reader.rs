@@ -1,4 +1,4 @@
-//! Plays a program that reads the memory of others in its container.
+//! Simulates a program that reads the memory of other processes in its container.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -11,7 +11,7 @@ pub const ARGUMENT: &str = "read-others";
 /// The exit code of a reader that found nothing, though it met starting commands.
 pub const REFUSED: i32 = 42;
 
-/// Commands that must have refused it.
+/// How many commands must have denied access before the reader stops.
 const ENOUGH: usize = 5;
 
 /// Runs this process as the reader if it was started as one; returns otherwise.
@@ -33,7 +33,7 @@ fn is_found(secret: &[u8]) -> bool {
             match File::open(format!("/proc/{process}/mem")) {
                 Ok(memory) if holds(process, &memory, secret) => return true,
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => drop(refused.insert(process)),
-                // It has become its program, or is gone.
+                // It has called exec, or has exited.
                 _ => {}
             }
         }
@@ -41,7 +41,7 @@ fn is_found(secret: &[u8]) -> bool {
     false
 }
 
-/// Takes a copy first: the process may become its program at any moment.
+/// Whether the process's memory contains `secret`. Copies it first: the process may call exec at any moment.
 fn holds(process: u32, memory: &File, secret: &[u8]) -> bool {
     let maps = fs::read_to_string(format!("/proc/{process}/maps")).unwrap_or_default();
     let writable = maps.lines().filter(|line| line.contains(" rw"));

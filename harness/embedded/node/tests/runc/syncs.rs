@@ -1,4 +1,4 @@
-//! What containers sync, and what that leaves of a volume whose node loses its power.
+//! Tests that only synced data survives a node's power loss.
 
 use std::fs;
 use std::os::unix::fs::chown;
@@ -13,7 +13,7 @@ use super::{DEADLINE, container, ended, runtime};
 
 #[tokio::main(flavor = "current_thread")]
 pub async fn only_what_is_synced_outlives_the_loss_of_power() {
-    // The last words come once everything is written. What the profile refuses stays refused.
+    // The script prints once everything is written. Calls that the seccomp profile denies stay denied.
     let script = "cd /data; echo one > file; sync file; echo two >> file; echo three > other; \
                   echo new > next; mv -f next replaced; echo more >> replaced; echo moved > next; mv next moved; \
                   unshare --user true 2>/dev/null || echo refused; exec sleep 1000";
@@ -47,7 +47,7 @@ pub async fn only_what_is_synced_outlives_the_loss_of_power() {
         assert_eq!((read("replaced"), read("moved")), ("new\nmore\n".to_owned(), "moved\n".to_owned()));
         synced.lose_power("node");
         assert_eq!([read("before"), read("file"), read("other")], ["before", "one\n", ""]);
-        // As on ext4, only what takes the place of another file is on the disk before.
+        // As on ext4, a rename flushes the file only if it replaces another one.
         assert_eq!([read("replaced"), read("moved")], ["new\n", ""]);
         runtime.remove(id).await.unwrap();
     }

@@ -12,13 +12,13 @@ type Counts = HashMap<String, usize>;
 
 /// Counts over the whole cluster, so that each node is a look-up.
 pub struct PodRules {
-    /// Per affinity term: where the pods are that the new pod wants to be with.
+    /// Per affinity term: the topology domains with matching pods.
     affinity: Vec<(String, Counts)>,
-    /// Nobody matches, but the pod matches its own terms: it may be the first.
+    /// No existing pod matches, but the pod matches its own terms: it may be the first.
     first_of_its_kind: bool,
-    /// Per anti-affinity term: where the pods are that it will not be with.
+    /// Per anti-affinity term: the topology domains with matching pods.
     anti_affinity: Vec<(String, Counts)>,
-    /// Topology key and value of places where pods are that will not have the new pod with them.
+    /// Topology key and value of domains with pods whose anti-affinity excludes the new pod.
     unwelcome: Vec<(String, String)>,
 }
 
@@ -28,7 +28,7 @@ impl PodRules {
         let wanted = |other: &PodInfo| pod.affinity.iter().all(|term| matches(term, other));
         let affinity: Vec<_> =
             pod.affinity.iter().map(|t| (t.topology_key.clone(), count(t, cluster, |p| wanted(p)))).collect();
-        let nobody = affinity.iter().all(|(_, counts)| counts.is_empty());
+        let none_match = affinity.iter().all(|(_, counts)| counts.is_empty());
         let anti_affinity =
             pod.anti_affinity.iter().map(|t| (t.topology_key.clone(), count(t, cluster, |p| matches(t, p)))).collect();
         let mut unwelcome = Vec::new();
@@ -39,7 +39,7 @@ impl PodRules {
                 }
             }
         }
-        Self { affinity, first_of_its_kind: nobody && wanted(pod), anti_affinity, unwelcome }
+        Self { affinity, first_of_its_kind: none_match && wanted(pod), anti_affinity, unwelcome }
     }
 
     pub fn check(&self, node: &NodeInfo) -> Result<(), Rejection> {

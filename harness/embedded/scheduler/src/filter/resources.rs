@@ -1,4 +1,4 @@
-//! Rules about what a node has left: host ports, room for pods, resources.
+//! Filters on a node's free capacity: host ports, pod count, resources.
 
 use super::Rejection;
 use crate::cluster::NodeInfo;
@@ -17,7 +17,7 @@ fn clash(a: &HostPort, b: &HostPort) -> bool {
     a.port == b.port && a.protocol == b.protocol && (a.ip == b.ip || any(a) || any(b))
 }
 
-/// Requests may not exceed what is allocatable. All that is short is named.
+/// Requests may not exceed what is allocatable. Every insufficient resource is reported.
 pub fn fits(pod: &PodInfo, node: &NodeInfo) -> Result<(), Rejection> {
     let allocatable = |name: &str| node.allocatable.get(name).copied().unwrap_or(0);
     let mut reasons = Vec::new();

@@ -53,7 +53,7 @@ pub fn eligible(pod: &PodInfo, node: &NodeInfo, constraint: &Spread) -> bool {
         && (!constraint.honor_taints || tolerated())
 }
 
-/// Pods on the node that the constraint counts: of the same namespace, selected, not going away.
+/// Pods on the node that the constraint counts: in the same namespace, selected, not terminating.
 pub fn matching(pod: &PodInfo, node: &NodeInfo, constraint: &Spread) -> i64 {
     let Some(selector) = &constraint.selector else { return 0 };
     let counted = node.pods.values().filter(|other| {

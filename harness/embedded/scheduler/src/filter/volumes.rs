@@ -8,7 +8,7 @@ use super::Rejection;
 use crate::cluster::{Cluster, NodeInfo};
 use crate::pod::PodInfo;
 
-/// A storage class whose volumes somebody makes by hand.
+/// The provisioner of a storage class whose volumes are created manually.
 const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
 
 /// What to do about an unbound claim once the node is chosen.
@@ -16,7 +16,7 @@ const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
 pub enum ClaimPlan {
     /// Reserve this volume for it.
     Bind { claim: Object, volume: Object },
-    /// Have one made for the node.
+    /// Provision a volume for the node.
     Provision { claim: Object },
 }
 
@@ -29,7 +29,7 @@ pub struct VolumeRules {
 }
 
 impl VolumeRules {
-    /// The error says why no node will do.
+    /// Collects the pod's claims. The error says why no node can fit.
     pub fn new(pod: &PodInfo, cluster: &Cluster) -> Result<Self, String> {
         let mut rules = Self { bound: Vec::new(), unbound: Vec::new(), exclusive_elsewhere: false };
         let mut immediate = false;

@@ -30,7 +30,7 @@ pub fn namespace(root: &mut Object) {
     within(root, "status", |status| set_text(status, "phase", "Active"));
 }
 
-/// All of a node is for pods unless it says otherwise.
+/// `allocatable` defaults to `capacity`.
 pub fn node(root: &mut Object) {
     with(root, "status", |status| {
         if let Some(capacity) = status.get("capacity").cloned() {

@@ -1,6 +1,6 @@
 //! Defaults of the built-in kinds as Kubernetes applies them, which is more than its OpenAPI document says.
 //!
-//! What needs other objects (service accounts, priorities, cluster addresses, limit ranges) is admission, not here.
+//! Defaults that depend on other objects (service accounts, priorities, cluster IPs, limit ranges) belong to admission.
 //!
 //! - [`pod`], [`volumes`]: pods and pod templates
 //! - [`workloads`]: the controllers of pods
@@ -23,7 +23,7 @@ use crate::model::Gvk;
 
 type Object = Map<String, Value>;
 
-/// Fills in what the author of a built-in object left to Kubernetes. Expects a canonical object and leaves one.
+/// Applies the defaults of a built-in kind. Expects a canonical object and leaves one.
 pub fn default_object(gvk: &Gvk, object: &mut Value) {
     let Value::Object(root) = object else { return };
     match (gvk.group.as_str(), gvk.kind.as_str()) {

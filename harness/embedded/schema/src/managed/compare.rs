@@ -1,4 +1,4 @@
-//! What changed between two objects, field by field.
+//! Field-by-field differences between two objects.
 
 use std::collections::BTreeMap;
 
@@ -59,7 +59,7 @@ impl Walk {
         !(old.is_empty() && new.is_empty())
     }
 
-    /// Compares element by element, unless there is nothing on either side. An order of its own is no field.
+    /// Compares element by element, unless both sides are empty. Order alone is not a change.
     fn lists(&mut self, old: Option<&Value>, new: Option<&Value>, list: &List) -> bool {
         let (old, new) = (elements(old, list), elements(new, list));
         for (step, before) in &old {

@@ -1,4 +1,4 @@
-//! `kubectl apply --server-side` on objects that `kubectl apply` made: what the old way last applied is no conflict.
+//! `kubectl apply --server-side` on objects from client-side apply: fields that were last applied do not conflict.
 //!
 //! Holds for the manager `kubectl` only, as in the API server; naming another manager opts out.
 

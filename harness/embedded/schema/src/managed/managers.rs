@@ -104,7 +104,7 @@ impl Entry {
 pub struct Managers(pub Vec<Entry>);
 
 impl Managers {
-    /// Those an object carries; none when what it carries cannot be read.
+    /// The managers of an object; empty if its `managedFields` cannot be parsed.
     pub fn of(object: &Value) -> Self {
         let entries = object.pointer("/metadata/managedFields").and_then(Value::as_array);
         let entries = entries.into_iter().flatten().map(Entry::decode).collect::<Option<Vec<_>>>();

@@ -13,10 +13,10 @@ pub fn merge(live: &Value, config: &Value, spot: Spot<'_>) -> Value {
     match (spot.view(), live, config) {
         (View::Map, Value::Object(live), Value::Object(config)) => {
             let mut merged: Map<String, Value> = live.clone();
-            for (key, theirs) in config {
+            for (key, applied) in config {
                 let value = match live.get(key) {
-                    Some(ours) => merge(ours, theirs, spot.field(key).0),
-                    None => theirs.clone(),
+                    Some(current) => merge(current, applied, spot.field(key).0),
+                    None => applied.clone(),
                 };
                 merged.insert(key.clone(), value);
             }
@@ -36,17 +36,17 @@ fn merge_lists(live: &[Value], config: &[Value], list: &List) -> Vec<Value> {
     let (live, config) = (keyed(live), keyed(config));
     let by_step: BTreeMap<&Step, &Value> = live.iter().map(|(step, item)| (step, item)).collect();
     let wanted: BTreeSet<&Step> = config.iter().map(|(step, _)| step).collect();
-    let combined = |step: &Step, theirs: &Value| match by_step.get(step) {
-        Some(ours) => merge(ours, theirs, element(list)),
-        None => theirs.clone(),
+    let combined = |step: &Step, applied: &Value| match by_step.get(step) {
+        Some(current) => merge(current, applied, element(list)),
+        None => applied.clone(),
     };
     let mut merged = Vec::with_capacity(live.len() + config.len());
     let mut placed: BTreeSet<&Step> = BTreeSet::new();
     let (mut at_live, mut at_config) = (0, 0);
     while at_live < live.len() || at_config < config.len() {
-        if let Some((step, ours)) = live.get(at_live) {
+        if let Some((step, current)) = live.get(at_live) {
             if !wanted.contains(step) {
-                merged.push(ours.clone());
+                merged.push(current.clone());
                 at_live += 1;
                 continue;
             }
@@ -60,9 +60,9 @@ fn merge_lists(live: &[Value], config: &[Value], list: &List) -> Vec<Value> {
                 at_live += 1;
             }
         }
-        if let Some((step, theirs)) = config.get(at_config) {
+        if let Some((step, applied)) = config.get(at_config) {
             placed.insert(step);
-            merged.push(combined(step, theirs));
+            merged.push(combined(step, applied));
             at_config += 1;
         }
     }

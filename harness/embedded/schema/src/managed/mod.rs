@@ -4,10 +4,10 @@
 //! kind are compared in one version here, since the store keeps one.
 //!
 //! - [`path`], [`set`]: paths of fields and sets of them (`fieldsV1`)
-//! - [`spot`]: what the schema says about owning a value
+//! - [`spot`]: the schema's ownership rules for a value
 //! - [`extract`], [`compare`], [`merge`], [`remove`]: objects and sets
 //! - [`last_applied`]: objects that `kubectl apply` made
-//! - [`typed`]: configurations that no apply takes
+//! - [`typed`]: configurations that apply rejects
 //! - [`managers`]: the `managedFields` of an object
 
 mod compare;
@@ -32,10 +32,10 @@ use spot::Spot;
 
 use crate::model::{Gvk, KindSchema, TypeRef};
 
-/// Who writes.
+/// The field manager of a write.
 #[derive(Clone, Copy, Debug)]
 pub struct Manager<'a> {
-    /// `fieldManager=`, or what the user agent says.
+    /// `fieldManager=`, or the name derived from the user agent.
     pub name: &'a str,
     /// The subresource written through, or the empty string.
     pub subresource: &'a str,
@@ -64,7 +64,7 @@ pub fn apply(
         None => (empty.clone(), Managers::default()),
     };
     if managers.is_empty() {
-        own_what_is_there(schema, &live, &mut managers);
+        track_existing_fields(schema, &live, &mut managers);
     }
     let mut entry = entry(schema, manager, Operation::Apply);
     entry.fields = extract::field_set(config, spot);
@@ -124,7 +124,7 @@ pub fn track_update(schema: &KindSchema, live: Option<&Value>, new: &mut Value, 
         _ => own,
     };
     object::metadata_mut(new).shift_remove("managedFields");
-    // An object without managers was made before tracking, or somebody cleared them: it stays that way.
+    // An object without managers predates tracking, or a client cleared them: it stays untracked.
     if managers.is_empty() && live.is_some() {
         return;
     }
@@ -159,8 +159,8 @@ fn update(
     managers.put(entry);
 }
 
-/// Gives what an unmanaged object has to a manager of that name, so that a first apply meets it.
-fn own_what_is_there(schema: &KindSchema, live: &Value, managers: &mut Managers) {
+/// Assigns the fields of an unmanaged object to the manager `before-first-apply`, so that a first apply can conflict.
+fn track_existing_fields(schema: &KindSchema, live: &Value, managers: &mut Managers) {
     let manager = Manager { name: "before-first-apply", subresource: "", now: "" };
     let mut entry = entry(schema, manager, Operation::Update);
     let changes = compare::changes(&empty(schema), live, Spot::root(&schema.root));
@@ -195,7 +195,7 @@ fn without_managers(object: &Value) -> Value {
     object
 }
 
-/// Nobody owns an object's identity, nor what cannot be written through the (sub)resource.
+/// Removes fields that no manager owns: the object's identity, and what cannot be written through the (sub)resource.
 fn strip(fields: &mut FieldSet, schema: &KindSchema, subresource: &str) {
     const SYSTEM: [&str; 8] =
         ["name", "namespace", "creationTimestamp", "selfLink", "uid", "generation", "managedFields", "resourceVersion"];
@@ -245,7 +245,7 @@ fn refuse(schema: &KindSchema, config: &Value) -> Result<(), Status> {
     }
 }
 
-/// Removes what `last` had and the manager no longer applies, unless somebody else owns it.
+/// Removes the fields of `last` that the manager no longer applies, unless another manager owns them.
 fn prune(merged: Value, last: &FieldSet, managers: &Managers, ty: &TypeRef) -> Value {
     let spot = Spot::root(ty);
     let fields_of = |value: &Value| extract::field_set(value, spot).with_named_fields(ty);
@@ -259,7 +259,7 @@ fn prune(merged: Value, last: &FieldSet, managers: &Managers, ty: &TypeRef) -> V
     remove::remove(&merged, &dropped, spot)
 }
 
-/// Takes what changed away from other managers; without `force`, that is a conflict but for the `allowed` fields.
+/// Takes changed fields from other managers; without `force`, that is a conflict except for the `allowed` fields.
 fn take_over(
     changes: &Changes,
     managers: &mut Managers,

@@ -28,7 +28,7 @@ impl FieldSet {
         }
     }
 
-    /// What the set has below a step.
+    /// The subtree below a step.
     pub fn below(&self, step: &Step) -> Option<&Self> {
         self.children.get(step)
     }
@@ -44,9 +44,9 @@ impl FieldSet {
     pub fn union(&self, other: &Self) -> Self {
         let mut union = self.clone();
         union.member |= other.member;
-        for (step, theirs) in &other.children {
-            let ours = union.children.entry(step.clone()).or_default();
-            *ours = ours.union(theirs);
+        for (step, right) in &other.children {
+            let left = union.children.entry(step.clone()).or_default();
+            *left = left.union(right);
         }
         union
     }
@@ -56,9 +56,9 @@ impl FieldSet {
         self.combine(
             |step| other.children.get(step),
             self.member && !other.member,
-            |ours, theirs| match theirs {
-                Some(theirs) => ours.difference(theirs),
-                None => ours.clone(),
+            |left, right| match right {
+                Some(right) => left.difference(right),
+                None => left.clone(),
             },
         )
     }
@@ -67,8 +67,8 @@ impl FieldSet {
         self.combine(
             |step| other.children.get(step),
             self.member && other.member,
-            |ours, theirs| match theirs {
-                Some(theirs) => ours.intersection(theirs),
+            |left, right| match right {
+                Some(right) => left.intersection(right),
                 None => Self::default(),
             },
         )
@@ -76,11 +76,11 @@ impl FieldSet {
 
     fn combine<'a>(
         &'a self,
-        theirs: impl Fn(&Step) -> Option<&'a Self>,
+        right: impl Fn(&Step) -> Option<&'a Self>,
         member: bool,
         each: impl Fn(&Self, Option<&Self>) -> Self,
     ) -> Self {
-        let children = self.children.iter().map(|(step, ours)| (step.clone(), each(ours, theirs(step))));
+        let children = self.children.iter().map(|(step, left)| (step.clone(), each(left, right(step))));
         Self { member, children: children.filter(|(_, child)| !child.is_empty()).collect() }
     }
 
@@ -113,7 +113,7 @@ impl FieldSet {
         self.children.retain(|_, child| !child.is_empty());
     }
 
-    /// With the structures that lie on the way to a member made members as well.
+    /// A copy in which the structs on the path to a member are members too.
     pub fn with_named_fields(&self, ty: &TypeRef) -> Self {
         let resolved = ty.get();
         let children = self.children.iter().map(|(step, child)| {

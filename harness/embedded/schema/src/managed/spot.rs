@@ -9,11 +9,11 @@ use crate::model::{List, ListKind, Shape, TypeRef};
 #[derive(Clone, Copy)]
 pub struct Spot<'a> {
     pub ty: Option<&'a TypeRef>,
-    /// The field's own word on whether its value is owned as a whole.
+    /// The field's own override of whether its value is atomic.
     atomic: Option<bool>,
 }
 
-/// What a value is owned by.
+/// The granularity at which a value is owned.
 pub enum View<'a> {
     Leaf,
     /// A structure or a map.

@@ -184,7 +184,7 @@ fn containers_are_owned_by_name() {
 }
 
 #[test]
-fn ports_are_told_apart_by_number_and_defaulted_protocol() {
+fn ports_are_keyed_by_number_and_defaulted_protocol() {
     let schema = schema("apps", "Deployment");
     let with = |ports: Value| deployment(Some(0), json!([{"name": "a", "image": "i:1", "ports": ports}]));
     let first =
@@ -204,14 +204,14 @@ fn ports_are_told_apart_by_number_and_defaulted_protocol() {
 }
 
 #[test]
-fn an_object_made_before_tracking_meets_the_applier_as_a_manager_of_its_own() {
+fn untracked_fields_conflict_as_before_first_apply() {
     let live = config_map(json!({"k": "1"}));
     let status = apply_map(Some(&live), "one", json!({"k": "2"}), false, NOW).expect_err("conflict");
     assert_eq!(status.message, "Apply failed with 1 conflict: conflict with \"before-first-apply\" using v1: .data.k");
 }
 
 #[test]
-fn configurations_that_no_apply_takes_are_refused() {
+fn invalid_apply_configurations_are_rejected() {
     let maps = schema("", "ConfigMap");
     let refused = |config: Value| apply(&maps, None, &config, manager("one", NOW), false).expect_err("refused");
     let mut unknown = config_map(json!({}));
@@ -228,7 +228,7 @@ fn configurations_that_no_apply_takes_are_refused() {
 }
 
 #[test]
-fn what_kubectl_last_applied_is_no_conflict_for_kubectl() {
+fn last_applied_fields_do_not_conflict_for_kubectl() {
     let maps = schema("", "ConfigMap");
     let mut live = config_map(json!({"k": "1", "edited": "2"}));
     let last = config_map(json!({"k": "1", "edited": "1"})).to_string();
@@ -300,7 +300,7 @@ proptest! {
     }
 
     #[test]
-    fn what_a_lone_applier_drops_is_as_if_it_had_never_been(first in configurations(), second in configurations()) {
+    fn fields_dropped_by_the_only_applier_are_removed(first in configurations(), second in configurations()) {
         let schema = schema("apps", "Deployment");
         let object = apply(&schema, None, &first, manager("one", THEN), false).expect("applies");
         let changed = apply(&schema, Some(&object), &second, manager("one", NOW), false).expect("applies");

@@ -41,7 +41,7 @@ impl Walk {
             (Shape::Integer { .. } | Shape::Number, other) if !other.is_number() => {
                 self.wrong("numeric (int or float)", go_type(other));
             }
-            // Stored, it would keep every typed client from reading a list that has it.
+            // If stored, it would break every typed client that lists the object.
             (Shape::Integer { .. }, other) if other.is_f64() => self.wrong("integer", &other.to_string()),
             _ => {}
         }
@@ -122,7 +122,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn problems_are_told_with_their_paths() {
+    fn problems_include_their_paths() {
         let schema = Schemas::builtin().kind(&Gvk::new("apps", "v1", "Deployment")).expect("built in");
         let found = |spec: Value| problems(&json!({"spec": spec}), &schema.root);
         assert_eq!(found(json!({"replicas": 1, "template": null})), None);

@@ -61,7 +61,7 @@ fn lenient(document: &Value, mut operation: Value) -> Value {
     operation
 }
 
-/// Kubernetes says no more than this of a patch that does not apply.
+/// Kubernetes' generic error for a patch that does not apply.
 fn rejected() -> Status {
     Status::new(422, "Invalid", "the server rejected our request due to an error in our request")
         .with_details(json!({}))
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_patch_is_a_bad_request() {
+    fn malformed_patch_is_a_bad_request() {
         assert_eq!(
             patched(json!({})).expect_err("refused").message,
             "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"

@@ -16,7 +16,7 @@ use crate::decode::{Decoded, FieldValidation, decode_typed};
 use crate::model::KindSchema;
 use crate::text;
 
-/// The kind of a patch, told by the content type of the request.
+/// The kind of a patch, determined by the request's content type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PatchKind {
     /// `application/json-patch+json`
@@ -29,8 +29,8 @@ pub enum PatchKind {
 
 /// Patches `current` with the body of a request. The outcome is canonical, not yet defaulted.
 ///
-/// Errors are those of Kubernetes: 400 for what is no patch, 422 for one that does not apply or leaves what its kind
-/// does not allow, 500 where a list element of a strategic merge patch lacks its merge key.
+/// Errors match Kubernetes: 400 for a malformed patch, 422 for one that does not apply or produces an invalid object,
+/// 500 if a list element of a strategic merge patch lacks its merge key.
 pub fn apply(
     kind: PatchKind,
     schema: &KindSchema,

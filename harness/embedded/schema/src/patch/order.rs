@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// What tells the elements of a list apart: the value of a key, or the element itself.
+/// The identity of a list element: the value of a key, or the element itself.
 #[derive(Clone, Copy)]
 pub struct Identity<'a>(pub Option<&'a str>);
 
@@ -26,20 +26,20 @@ impl Identity<'_> {
 /// Arranges `merged`: what `patch_order` names comes in its order; the rest keep the order of `live` and are put before
 /// the first element of the patch that they precede in `live`.
 pub fn arrange(merged: Vec<Value>, patch_order: &[Value], live: &[Value], identity: Identity<'_>) -> Vec<Value> {
-    let (mut ours, mut theirs): (Vec<_>, Vec<_>) =
+    let (mut patched, mut unpatched): (Vec<_>, Vec<_>) =
         merged.into_iter().partition(|element| identity.position(patch_order, element).is_some());
-    ours.sort_by_key(|element| identity.position(patch_order, element));
-    theirs.sort_by_key(|element| identity.position(live, element).unwrap_or(usize::MAX));
+    patched.sort_by_key(|element| identity.position(patch_order, element));
+    unpatched.sort_by_key(|element| identity.position(live, element).unwrap_or(usize::MAX));
     let precedes = |left: &Value, right: &Value| matches!((identity.position(live, left), identity.position(live, right)), (Some(l), Some(r)) if l < r);
-    let mut arranged = Vec::with_capacity(ours.len() + theirs.len());
-    let mut theirs = theirs.into_iter().peekable();
-    for element in ours {
-        while let Some(other) = theirs.next_if(|other| precedes(other, &element)) {
+    let mut arranged = Vec::with_capacity(patched.len() + unpatched.len());
+    let mut unpatched = unpatched.into_iter().peekable();
+    for element in patched {
+        while let Some(other) = unpatched.next_if(|other| precedes(other, &element)) {
             arranged.push(other);
         }
         arranged.push(element);
     }
-    arranged.extend(theirs);
+    arranged.extend(unpatched);
     arranged
 }
 

@@ -133,7 +133,7 @@ fn lease_spec(found: &mut Problems, spec: &Value) {
     found.not_negative("spec.leaseTransitions", &spec["leaseTransitions"]);
 }
 
-/// An event lives in the namespace of what it is about; what has no namespace is spoken of in `default`.
+/// An event is in the namespace of its involved object; events about cluster-scoped objects go in `default`.
 pub fn event(found: &mut Problems, object: &Value) {
     let about = text(&object["involvedObject"]["namespace"]);
     let own = text(&object["metadata"]["namespace"]);

@@ -1,8 +1,8 @@
-//! What makes an object invalid, with the texts and causes of Kubernetes.
+//! Object validation, with the messages and causes of Kubernetes.
 //!
 //! - [`problems`]: the causes found so far, and checks that many fields share
 //! - [`names`]: forms of names, keys and numbers
-//! - [`metadata`], [`selector`]: what many kinds have
+//! - [`metadata`], [`selector`]: fields shared by many kinds
 //! - [`pod`], [`containers`], [`environment`], [`probes`], [`resources`], [`scheduling`], [`volumes`]: pods
 //! - [`workloads`], [`jobs`], [`schedule`]: controllers of pods
 //! - [`network`], [`network_policy`], [`policy`], [`storage`], [`cluster`]: everything else
@@ -46,7 +46,7 @@ pub fn validate_create(schema: &KindSchema, object: &Value) -> Vec<Value> {
     }
     match rules(&schema.gvk.group, &schema.gvk.kind) {
         Some((create, _)) => create(&mut found, object),
-        None if is_question(&schema.gvk) => {}
+        None if is_request_only(&schema.gvk) => {}
         None => metadata::create(&mut found, object, name_rule(&schema.gvk.kind)),
     }
     found.causes
@@ -67,8 +67,8 @@ pub fn validate_update(schema: &KindSchema, new: &Value, old: &Value) -> Vec<Val
     found.causes
 }
 
-/// What is asked of the server and not stored needs no name.
-fn is_question(gvk: &Gvk) -> bool {
+/// Whether the kind is a request that is not stored, and so needs no name.
+fn is_request_only(gvk: &Gvk) -> bool {
     matches!(gvk.group.as_str(), "authentication.k8s.io" | "authorization.k8s.io")
         || matches!(gvk.kind.as_str(), "Binding" | "Eviction" | "Scale")
 }

@@ -1,6 +1,6 @@
-//! What names, keys and numbers may look like, worded as in k8s.io/apimachinery/pkg/util/validation.
+//! Validation of names, keys and numbers, worded as in k8s.io/apimachinery/pkg/util/validation.
 //!
-//! Every check answers with its complaints; none means that the text is fine.
+//! Every check returns its error messages; none means that the text is valid.
 
 type Complaints = Vec<String>;
 

@@ -107,7 +107,7 @@ fn affinity_timeout(found: &mut Problems, spec: &Value) {
     }
 }
 
-/// Whether they are in the range of the cluster is seen when they are allocated.
+/// Validates node ports. The cluster's port range is checked on allocation.
 fn node_ports(found: &mut Problems, kind: &str, ports: &[Value]) {
     let mut seen = BTreeSet::new();
     for (index, port) in ports.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! What makes a NetworkPolicy invalid.
+//! Validation of NetworkPolicies.
 
 use std::net::IpAddr;
 

@@ -122,7 +122,7 @@ fn host_aliases(found: &mut Problems, field: &str, aliases: &Value) {
     }
 }
 
-/// What of a running pod may still change: images, a shorter deadline, more tolerations.
+/// Validates a pod update. Allowed changes: images, a shorter deadline, more tolerations.
 pub fn update(found: &mut Problems, new: &Value, old: &Value) {
     metadata::update(found, new, old);
     let (spec, before) = (&new["spec"], &old["spec"]);
@@ -169,7 +169,7 @@ fn deadline(found: &mut Problems, new: &Value, old: &Value) {
 fn with_changeable_of(spec: &Value, before: &Value) -> Value {
     let mut same = spec.clone();
     let Some(fields) = same.as_object_mut() else { return same };
-    // While a gate holds a pod back it may lose gates, and be told more closely where to go.
+    // A gated pod may lose scheduling gates and get tighter placement constraints.
     let gated = !items(&before["schedulingGates"]).is_empty();
     let held_back: &[&str] = if gated { &["schedulingGates", "nodeSelector", "affinity"] } else { &[] };
     for field in ["activeDeadlineSeconds", "tolerations"].iter().chain(held_back) {

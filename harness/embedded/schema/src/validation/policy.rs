@@ -107,7 +107,7 @@ fn metric_target(found: &mut Problems, field: &str, target: &Value, of_resource:
         found.invalid(&format!("{field}.type"), kind, "must be either Utilization, Value, or AverageValue");
     }
     for value in ["value", "averageValue"] {
-        // Less than a thousandth is more than nothing, and not told from it here.
+        // Values below a thousandth are positive, but `milli()` cannot distinguish them from zero.
         let is_positive = |quantity: Quantity| quantity.milli() > 0 || text(&target[value]).ends_with(['n', 'u']);
         if Quantity::parse(text(&target[value])).is_some_and(|quantity| !is_positive(quantity)) {
             found.invalid(&format!("{field}.{value}"), target[value].clone(), "must be positive");

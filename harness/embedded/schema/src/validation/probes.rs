@@ -8,7 +8,7 @@ use super::problems::{Problems, is_set, items, text};
 
 const PROBES: [&str; 3] = ["livenessProbe", "readinessProbe", "startupProbe"];
 
-/// `grace` is how many seconds the pod has to end.
+/// `grace` is the pod's termination grace period in seconds.
 pub fn validate(found: &mut Problems, field: &str, container: &Value, grace: Option<i64>) {
     for hook in ["postStart", "preStop"] {
         let handler = &container["lifecycle"][hook];
@@ -25,7 +25,7 @@ pub fn validate(found: &mut Problems, field: &str, container: &Value, grace: Opt
     }
 }
 
-/// Containers that are not there to serve have neither probes nor hooks.
+/// Rejects probes and hooks on init and ephemeral containers.
 pub fn forbid(found: &mut Problems, field: &str, container: &Value, init: bool) {
     let says = match init {
         true => "may not be set for init containers without restartPolicy=Always",

@@ -47,7 +47,7 @@ impl ParseQuantity for str {
     }
 }
 
-/// Resources that nobody may promise twice.
+/// Whether the resource cannot be overcommitted.
 fn must_be_equal(name: &str) -> bool {
     name.starts_with("hugepages-") || is_extended(name)
 }
@@ -76,7 +76,7 @@ pub fn resource_name(found: &mut Problems, field: &str, name: &str) {
     }
 }
 
-/// What a quota may count besides resources of containers.
+/// Whether a quota can count this name, besides container resources.
 pub fn is_quota_name(name: &str) -> bool {
     const COUNTED: [&str; 10] = [
         "pods",

@@ -39,8 +39,8 @@ pub fn is_empty(selector: &Value) -> bool {
     none("matchLabels") && items(&selector["matchExpressions"]).is_empty()
 }
 
-/// Complains at the template's labels unless the selector of its controller matches them. A missing selector matches
-/// nothing, an empty one is complained about elsewhere.
+/// Reports the template's labels unless the controller's selector matches them. A missing selector matches nothing; an
+/// empty one is reported elsewhere.
 pub fn must_match_template(found: &mut Problems, selector: &Value, template: &Value) {
     if !selector.is_null() && is_empty(selector) {
         return;

@@ -9,7 +9,7 @@ use super::environment::{field_reference, resource_reference};
 use super::names;
 use super::problems::{Problems, entries, is_set, items, text};
 
-/// Judges the volumes and answers with the names that containers may mount.
+/// Validates the volumes and returns the names that containers may mount.
 pub fn validate<'a>(found: &mut Problems, field: &str, volumes: &'a Value) -> BTreeSet<&'a str> {
     let mut seen = BTreeSet::new();
     for (index, volume) in items(volumes).iter().enumerate() {

@@ -101,8 +101,8 @@ impl Matcher {
         }
     }
 
-    /// Compares element by element; where the order is free, each with the one that fits best. `own_objects` are told
-    /// apart when placeholders are bound.
+    /// Compares element by element; where the order is free, each with its best match. With `own_objects`, each element
+    /// has its own placeholder bindings.
     fn lists(
         &mut self,
         wanted: &[Value],

@@ -1,4 +1,4 @@
-//! The rules of the Pod Security Standards: what a pod violates, in the words of Kubernetes.
+//! The Pod Security Standards checks, with Kubernetes' violation messages.
 //!
 //! The rules, their order and their texts are those of k8s.io/pod-security-admission/policy; see also
 //! <https://kubernetes.io/docs/concepts/security/pod-security-standards/>.
@@ -14,15 +14,15 @@ use super::policy::{Level, Standard, Version};
 #[derive(Debug, PartialEq, Eq)]
 pub struct Violation {
     pub reason: &'static str,
-    /// Which container or volume, and what is asked of it.
+    /// The offending container or volume, and the requirement.
     pub detail: String,
 }
 
 struct Check {
     level: Level,
-    /// The first minor version that has it.
+    /// The minor version that introduced the check.
     since: u32,
-    /// The first one in which a stricter rule takes its place on the restricted level.
+    /// The minor version from which a stricter check replaces this one at the restricted level.
     replaced: Option<u32>,
     find: fn(&Pod<'_>) -> Option<Violation>,
 }
@@ -56,7 +56,7 @@ const CHECKS: [Check; 18] = [
     restricted(19, seccomp),
 ];
 
-/// What a pod with this metadata and specification violates.
+/// The violations of a pod with this metadata and spec.
 pub fn violations(standard: Standard, metadata: &Value, spec: &Value) -> Vec<Violation> {
     let Version(minor) = standard.version;
     let applies = |check: &&Check| match standard.level {
@@ -69,7 +69,7 @@ pub fn violations(standard: Standard, metadata: &Value, spec: &Value) -> Vec<Vio
     CHECKS.iter().filter(applies).filter_map(|check| (check.find)(&pod)).collect()
 }
 
-/// Reasons with their details, as they are told of one pod.
+/// Formats one pod's violations as reasons with their details.
 pub fn describe(violations: &[Violation]) -> String {
     let one = |Violation { reason, detail }: &Violation| match detail.as_str() {
         "" => (*reason).to_owned(),
@@ -95,7 +95,7 @@ impl<'a> Pod<'a> {
         self.containers().filter(|container| bad(container)).map(|container| str_at(container, "/name")).collect()
     }
 
-    /// Whether root in the pod is nobody on its node, which lifts some rules.
+    /// Whether the pod has its own user namespace (`hostUsers: false`), which relaxes some rules.
     fn has_own_users(&self) -> bool {
         self.minor >= 35 && self.spec.get("hostUsers").and_then(Value::as_bool) == Some(false)
     }
@@ -122,7 +122,7 @@ fn plural(noun: &str, count: usize) -> String {
     if count == 1 { noun.to_owned() } else { format!("{noun}s") }
 }
 
-/// `pod and container "a"`: who sets something.
+/// The parts of `pod and container "a"`: where a field is set.
 fn setters(pod: bool, containers: &[&str]) -> Vec<String> {
     let containers = (!containers.is_empty()).then(|| named("container", containers));
     pod.then(|| "pod".to_owned()).into_iter().chain(containers).collect()
@@ -133,7 +133,7 @@ fn context<'a>(container: &'a Value, field: &str) -> Option<&'a Value> {
     container.get("securityContext")?.get(field).filter(|value| !value.is_null())
 }
 
-/// Bad values of a field of security contexts, and who sets them.
+/// Where a security context field has forbidden values, and those values.
 fn bad_settings(
     pod: &Pod<'_>,
     field: &str,
@@ -171,7 +171,7 @@ fn apparmor(pod: &Pod<'_>) -> Option<Violation> {
     if setters.is_empty() { None } else { found(reason, detail) }
 }
 
-/// What is said of containers that add capabilities beyond those allowed.
+/// The message for containers that add capabilities beyond those allowed.
 fn forbidden_additions(pod: &Pod<'_>, allowed: &[&str]) -> Option<String> {
     let added = |container: &Value| -> Vec<String> {
         let names = list_at(container, "/securityContext/capabilities/add").iter().filter_map(Value::as_str);

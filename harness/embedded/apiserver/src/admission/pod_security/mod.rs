@@ -1,8 +1,8 @@
-//! Pod Security Admission: pods are held to the standard that the labels of their namespace name.
+//! Pod Security Admission: checks pods against the standard that their namespace's labels select.
 //!
 //! - [`policy`]: the labels; [`checks`]: the rules
 //!
-//! Only pods are refused. What makes pods is warned about, and what is to be audited is logged.
+//! Only pods are rejected. Workloads get warnings, and `audit` violations are logged.
 
 mod checks;
 mod policy;
@@ -50,7 +50,7 @@ pub fn check(request: &Request<'_>, object: &Value) -> Result<()> {
     Ok(())
 }
 
-/// What the pod violates of the standards of `audit`, `enforce` and `warn`.
+/// The pod's violation messages for `audit`, `enforce` and `warn`.
 fn by_mode(policy: &Policy, pod: &Value) -> [Option<String>; 3] {
     [policy.audit, policy.enforce, policy.warn].map(|standard| {
         let found = violations(standard, &pod["metadata"], &pod["spec"]);
@@ -58,7 +58,7 @@ fn by_mode(policy: &Policy, pod: &Value) -> [Option<String>; 3] {
     })
 }
 
-/// The pods that an object makes.
+/// A workload's pod template.
 fn template<'a>(id: &GroupResource, object: &'a Value) -> Option<&'a Value> {
     if *id == CRON_JOBS {
         return object.pointer("/spec/jobTemplate/spec/template");
@@ -67,7 +67,7 @@ fn template<'a>(id: &GroupResource, object: &'a Value) -> Option<&'a Value> {
     object.pointer("/spec/template").filter(|_| makes_pods)
 }
 
-/// Whether an update changes what the rules look at: of a pod, little more than images may change.
+/// Whether a pod update needs to be checked again: little more than images may change.
 fn is_significant(current: &Value, changed: &Value) -> bool {
     let images = |pod: &Value| -> Vec<(String, String)> {
         let lists = ["/spec/initContainers", "/spec/containers", "/spec/ephemeralContainers"];
@@ -78,7 +78,7 @@ fn is_significant(current: &Value, changed: &Value) -> bool {
     images(current) != images(changed)
 }
 
-/// Labels must be right, and a stricter standard is held against the pods that are there.
+/// Validates a namespace's labels, and warns about existing pods that violate a stricter standard.
 fn check_namespace(request: &Request<'_>, namespace: &Value) -> Result<()> {
     let (new, causes) = Policy::of(&object::labels(namespace));
     let (old, old_causes) = request.current.map(|current| Policy::of(&object::labels(current))).unwrap_or_default();

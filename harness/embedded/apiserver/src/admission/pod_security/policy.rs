@@ -1,4 +1,4 @@
-//! Which Pod Security Standard holds in a namespace, as its labels say.
+//! Parses a namespace's Pod Security labels.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,7 +26,7 @@ impl Level {
     }
 }
 
-/// The minor version of Kubernetes whose rules hold; the last one of all is `latest`.
+/// The Kubernetes minor version whose rules apply; `latest` is the maximum value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version(pub u32);
 
@@ -70,20 +70,20 @@ impl fmt::Display for Standard {
     }
 }
 
-/// What a namespace wants of its pods.
+/// A namespace's Pod Security standard for each mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Policy {
     /// Pods that violate it are refused.
     pub enforce: Standard,
     /// Violations are logged.
     pub audit: Standard,
-    /// Violations are told to who writes.
+    /// Violations are returned to the client as warnings.
     pub warn: Standard,
 }
 
 impl Policy {
-    /// Reads the labels of a namespace. The causes of a refusal say which are wrong; a wrong `enforce` counts as the
-    /// strictest there is, the others as the least strict.
+    /// Parses a namespace's labels. Also returns a `Status` cause for each invalid label; an invalid `enforce` counts
+    /// as the strictest level, the others as the least strict.
     pub fn of(labels: &BTreeMap<String, String>) -> (Self, Vec<Value>) {
         let (mut policy, mut causes) = (Self::default(), Vec::new());
         for (mode, standard, otherwise) in [

@@ -1,4 +1,4 @@
-//! Labels, rules and texts, as tables.
+//! Table-driven tests of Pod Security labels, rules and messages.
 
 use serde_json::json;
 
@@ -9,7 +9,7 @@ const fn latest(level: Level) -> Standard {
     Standard { level, version: Version::LATEST }
 }
 
-/// What one container that differs from a restricted one in `context`, in a pod that differs in `spec`, violates.
+/// The violations of a compliant restricted pod after overriding its container's `context` and its `spec`.
 fn found(standard: Standard, context: Value, spec: Value) -> String {
     let mut container = json!({"name": "c", "securityContext": {"allowPrivilegeEscalation": false,
         "capabilities": {"drop": ["ALL"]}, "runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}});
@@ -124,7 +124,7 @@ fn stricter_rules_take_the_place_of_weaker_ones() {
 }
 
 #[test]
-fn ports_and_probes_of_all_containers_are_told_together() {
+fn ports_and_probes_of_all_containers_are_reported_together() {
     let port = |name: &str, port: u16| {
         json!({"name": name, "ports": [{"hostPort": port}],
         "livenessProbe": {"httpGet": {"host": "8.8.8.8"}}})
@@ -138,7 +138,7 @@ fn ports_and_probes_of_all_containers_are_told_together() {
 }
 
 #[test]
-fn an_older_version_has_the_rules_of_its_time() {
+fn older_versions_omit_later_rules() {
     let keepalive = json!({"securityContext": {"sysctls": [{"name": "net.ipv4.tcp_fin_timeout"}]}});
     for (minor, expected) in [(28, "forbidden sysctls (net.ipv4.tcp_fin_timeout)"), (29, "")] {
         let standard = Standard { level: Level::Restricted, version: Version(minor) };

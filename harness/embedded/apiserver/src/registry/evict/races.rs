@@ -1,4 +1,4 @@
-//! Many who evict at once, against the controller that keeps the budget: it holds at every revision.
+//! Concurrent evictions racing the disruption controller: the budget must hold at every revision.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -16,16 +16,16 @@ const NAMESPACE: &str = "default";
 const PODS_WANTED: usize = 6;
 const AVAILABLE: usize = 4;
 const EVICTORS: usize = 3;
-/// Few enough that the log still has all that happened.
+/// Few enough that the store's log retains every write.
 const EVICTIONS: usize = 60;
-/// Without progress it ends too.
+/// Stops the test if it makes no progress.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 fn actor() -> Actor {
     Actor::system("test")
 }
 
-/// A pod that runs and is ready, as if a controller and a kubelet had seen to it.
+/// Creates a running, ready pod, as a controller and a kubelet would.
 fn start_pod(api: &ApiServer) {
     let pod = json!({"metadata": {"generateName": "web-", "labels": {"app": "web"}},
         "spec": {"nodeName": "n", "containers": [{"name": "c", "image": "i"}]}});
@@ -37,7 +37,7 @@ fn start_pod(api: &ApiServer) {
     .unwrap();
 }
 
-/// Ends what is being deleted, and replaces it.
+/// Removes terminating pods and replaces them.
 fn replace_deleted(api: &ApiServer) {
     for pod in api.list(&PODS, Some(NAMESPACE)).0.iter().filter(|pod| object::is_deleting(pod)) {
         api.delete(&actor(), &PODS, NAMESPACE, object::name(pod), &DeleteOptions::now(pod)).unwrap();
@@ -45,7 +45,7 @@ fn replace_deleted(api: &ApiServer) {
     }
 }
 
-fn evict_whatever_is_there(api: &ApiServer, granted: &AtomicUsize) {
+fn evict_repeatedly(api: &ApiServer, granted: &AtomicUsize) {
     let started = Instant::now();
     let unfinished = || granted.load(Ordering::Relaxed) < EVICTIONS && started.elapsed() < DEADLINE;
     for attempt in (0..).take_while(|_| unfinished()) {
@@ -98,12 +98,12 @@ fn the_budget_holds_at_every_revision() {
     std::thread::scope(|scope| {
         scope.spawn(|| repeat_until(&done, || _ = controller.step()));
         scope.spawn(|| repeat_until(&done, || replace_deleted(&api)));
-        let evictors: Vec<_> = (0..EVICTORS).map(|_| scope.spawn(|| evict_whatever_is_there(&api, &granted))).collect();
+        let evictors: Vec<_> = (0..EVICTORS).map(|_| scope.spawn(|| evict_repeatedly(&api, &granted))).collect();
         evictors.into_iter().for_each(|evictor| evictor.join().unwrap());
         done.store(true, Ordering::Relaxed);
     });
 
     let healthy = healthy_after_each_write(&store, from, PODS_WANTED);
     assert!(healthy.iter().all(|healthy| *healthy >= AVAILABLE), "{healthy:?}");
-    assert!(granted.into_inner() >= EVICTIONS, "the evictions came to a standstill");
+    assert!(granted.into_inner() >= EVICTIONS, "the evictions stalled");
 }

@@ -12,7 +12,7 @@ const FIN: u8 = 1;
 const HEADER: usize = 8;
 const STREAM_ID: u32 = 0x7fff_ffff;
 
-/// What the client sends.
+/// A frame from the client.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Frame {
     Open {

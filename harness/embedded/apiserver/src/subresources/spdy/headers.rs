@@ -21,11 +21,11 @@ const REST: &str = "100101201202205206300302303304305306307402405406407408409410
     e/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,text/javascript,publicpri\
     vatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.";
 
-/// What deflate may refer back to.
+/// The size of deflate's sliding window.
 const WINDOW: usize = 32 * 1024;
-/// Larger header blocks are nothing that belongs here.
+/// Larger header blocks are rejected.
 const LIMIT: usize = 64 * 1024;
-/// Two bytes that say zlib, four that name the dictionary.
+/// Two bytes of zlib header and four of dictionary id.
 const ZLIB_HEADER: usize = 6;
 
 fn dictionary() -> Vec<u8> {
@@ -107,7 +107,7 @@ fn text(block: &mut &[u8]) -> Option<String> {
     String::from_utf8(text.to_vec()).ok()
 }
 
-/// A block without headers. `first` is that of a connection, which begins the zlib stream.
+/// An empty header block. Set `first` for a connection's first block, which starts the zlib stream.
 ///
 /// It is stored, not compressed: zlib allows that, and there is nothing to gain. The empty block at the end makes the
 /// reader hand out what it has, as a flush does.
@@ -124,7 +124,7 @@ pub fn empty_block(first: bool) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// The dictionary's checksum stands at the start of every stream that uses it.
+    /// Every stream that uses the dictionary starts with its checksum.
     #[test]
     fn the_dictionary_is_the_published_one() {
         let (mut a, mut b) = (1_u32, 0_u32);

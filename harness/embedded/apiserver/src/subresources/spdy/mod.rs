@@ -26,20 +26,20 @@ pub const PROTOCOL: &str = "SPDY/3.1+portforward.k8s.io";
 /// The two streams of one connection.
 type Pair = (u32, u32);
 
-/// A connection of which one stream is still to come.
+/// A connection that is waiting for its second stream.
 #[derive(Default)]
 struct Request {
     error: Option<u32>,
     data: Option<u32>,
 }
 
-/// What is known of the streams of one client.
+/// The state of one client's streams.
 #[derive(Default)]
 struct Streams {
     decoder: headers::Decoder,
     replied: bool,
     requests: HashMap<String, Request>,
-    /// Where the bytes of data streams go.
+    /// The input channel of each data stream.
     inputs: HashMap<u32, mpsc::Sender<Bytes>>,
 }
 
@@ -141,7 +141,7 @@ impl Streams {
     }
 }
 
-/// What a pod says, for the client. Both streams are closed when it has said everything.
+/// Converts a pod event to frames for the client. Both streams are closed when the pod's side closes or fails.
 fn frames((error, data): Pair, event: FromPod) -> Vec<Bytes> {
     match event {
         FromPod::Data(bytes) => vec![frame::data(data, &bytes, false)],

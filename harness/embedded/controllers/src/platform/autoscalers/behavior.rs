@@ -1,4 +1,4 @@
-//! How fast an autoscaler may change what it scales: `spec.behavior`, with the defaults of Kubernetes where it says nothing.
+//! An autoscaler's stabilization windows and rate limits: `spec.behavior`, with Kubernetes' defaults.
 //!
 //! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale, "Configurable scaling behavior".
 
@@ -12,21 +12,21 @@ const LONGEST_WINDOW: TimeDelta = TimeDelta::hours(1);
 /// `--horizontal-pod-autoscaler-downscale-stabilization`, in seconds.
 const STABILIZATION_DOWN: i64 = 300;
 
-/// What an autoscaler has wanted and done lately.
+/// An autoscaler's recent recommendations and scaling events.
 #[derive(Debug, Default)]
 pub struct History {
     recommendations: Vec<(DateTime<Utc>, i64)>,
-    /// Replicas that were added, or taken away where negative.
+    /// Replica deltas; negative for scale-downs.
     changes: Vec<(DateTime<Utc>, i64)>,
 }
 
-/// The replicas that a target gets, with what kept them from being those that its metrics ask for: reasons and messages of the
-/// conditions `AbleToScale` and `ScalingLimited`.
+/// A target's new replica count, with the reasons and messages of the `AbleToScale` and `ScalingLimited` conditions
+/// that explain any difference from the recommendation.
 #[derive(Debug, PartialEq)]
 pub struct Decision {
     pub replicas: i64,
     pub able: (&'static str, &'static str),
-    /// Whether there is a limit in the way.
+    /// Whether a bound or rate limit applied.
     pub is_limited: bool,
     pub limit: (&'static str, &'static str),
 }
@@ -37,13 +37,13 @@ impl History {
         self.changes.push((now, by));
     }
 
-    /// What becomes of the replicas that the metrics ask for.
+    /// Applies stabilization and limits to the recommended replica count `wanted`.
     pub fn decide(&mut self, spec: &Value, replicas: i64, wanted: i64, now: DateTime<Utc>) -> Decision {
         let recent = |at: &DateTime<Utc>| now - *at < LONGEST_WINDOW;
         self.recommendations.retain(|(at, _)| recent(at));
         self.changes.retain(|(at, _)| recent(at));
         if self.recommendations.is_empty() {
-            // What was there before counts as wanted until now.
+            // The current replica count is the initial recommendation.
             self.recommendations.push((now, replicas));
         }
         let (stable, able) = self.stabilized(spec, replicas, wanted, now);
@@ -53,7 +53,7 @@ impl History {
         Decision { replicas, able, is_limited: limit.is_some(), limit: limit.unwrap_or(within) }
     }
 
-    /// Follows the lowest of recent wishes up and the highest of them down.
+    /// Uses the lowest recent recommendation when scaling up, and the highest when scaling down.
     fn stabilized(
         &self,
         spec: &Value,
@@ -86,7 +86,7 @@ impl History {
         (stable, able)
     }
 
-    /// Keeps to the bounds and to the pace that is allowed; with the reason where that changes something.
+    /// Applies the replica bounds and rate limits. Also returns the reason if one took effect.
     fn limited(
         &self,
         spec: &Value,
@@ -135,7 +135,7 @@ impl History {
             let (start, value) = (replicas - changed, int_at(policy, "/value").unwrap_or_default());
             match str_at(policy, "/type") {
                 "Pods" => start + sign * value,
-                // Rounded so that one pod may always come, and as many go as whole pods are in it.
+                // Rounded so that a scale-up may always add one pod; a scale-down truncates the remaining count.
                 _ if sign == 1 => (start * (100 + value) + 99) / 100,
                 _ => start * (100 - value) / 100,
             }
@@ -158,8 +158,8 @@ mod tests {
     use super::*;
     use embedded_apimachinery::timestamp;
 
-    /// What a target of 2 replicas gets, where its metrics want so many every 15 s.
-    fn course(behavior: Value, wishes: &[i64]) -> Vec<i64> {
+    /// The replica counts of a target that starts at 2 and gets one recommendation every 15 s.
+    fn course(behavior: Value, recommendations: &[i64]) -> Vec<i64> {
         let spec = json!({"minReplicas": 2, "maxReplicas": 20, "behavior": behavior});
         let (mut history, mut replicas) = (History::default(), 2);
         let start = timestamp::parse("2030-01-01T00:00:00Z").unwrap();
@@ -172,20 +172,20 @@ mod tests {
             replicas = decided;
             decided
         };
-        wishes.iter().enumerate().map(step).collect()
+        recommendations.iter().enumerate().map(step).collect()
     }
 
     #[test]
     fn by_default_it_doubles_or_adds_four_pods_in_15_s_and_waits_5_min_before_it_goes_down() {
         assert_eq!(course(Value::Null, &[30, 30, 30, 30]), [6, 12, 20, 20]);
-        let mut wishes = vec![6];
-        wishes.extend([1; 22]);
-        let course = course(Value::Null, &wishes);
+        let mut recommendations = vec![6];
+        recommendations.extend([1; 22]);
+        let course = course(Value::Null, &recommendations);
         assert_eq!((course[19], course[20]), (6, 2), "{course:?}");
     }
 
     #[test]
-    fn its_own_policies_set_the_pace() {
+    fn custom_policies_set_the_scaling_rate() {
         let percent = |value: i64, period: i64| json!([{"type": "Percent", "value": value, "periodSeconds": period}]);
         let down = json!({"stabilizationWindowSeconds": 0, "policies": percent(10, 60)});
         let behavior = json!({"scaleUp": {"policies": percent(100, 15)}, "scaleDown": down});
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wish_that_does_not_last_is_not_followed_where_there_is_a_window() {
+    fn stabilization_window_ignores_brief_spikes() {
         let behavior = json!({"scaleUp": {"stabilizationWindowSeconds": 30}});
         assert_eq!(course(behavior, &[6, 2, 6, 6, 6]), [2, 2, 2, 6, 6]);
     }

@@ -1,4 +1,4 @@
-//! From what pods use to the replicas that a metric of an autoscaler asks for.
+//! Computes the replica count that an autoscaler's metric proposes from pod usage.
 //!
 //! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale, "Algorithm details". Pods that are not ready or
 //! have no metrics count in the way that changes least.
@@ -19,7 +19,7 @@ const CPU_INITIALIZATION: TimeDelta = TimeDelta::minutes(5);
 /// `--horizontal-pod-autoscaler-initial-readiness-delay`.
 const INITIAL_READINESS: TimeDelta = TimeDelta::seconds(30);
 
-/// What one metric comes to.
+/// The replica count that one metric proposes.
 #[derive(Debug, PartialEq)]
 pub struct Proposal {
     pub replicas: i64,
@@ -29,17 +29,17 @@ pub struct Proposal {
     pub current: Value,
 }
 
-/// Why a metric comes to nothing: the reason and message of a condition.
+/// Why a metric is unavailable: the reason and message of a condition.
 pub type NoMetric = (&'static str, String);
 
-/// A pod of the target, with what was measured of it.
+/// A pod of the target, with its metrics.
 pub struct Measured<'a> {
     pub pod: &'a Object,
     pub metrics: Option<&'a Object>,
 }
 
-/// What an autoscaler's metric asks for. `replicas` are those that the target has now; `is_served` tells whether the cluster
-/// has metrics at all.
+/// Computes a metric's proposal. `replicas` is the target's current count; `is_served` is whether the cluster serves
+/// the metrics API.
 pub fn proposal(
     metric: &Value,
     pods: &[Measured<'_>],
@@ -115,7 +115,7 @@ struct Usage<'a> {
     now: DateTime<Utc>,
 }
 
-/// What pods use and ask for, in thousandths.
+/// Total usage and requests of pods, in thousandths.
 #[derive(Clone, Copy, Default)]
 struct Sums {
     pods: i128,
@@ -130,7 +130,7 @@ impl Sums {
 }
 
 impl Usage<'_> {
-    /// The replicas that are wanted, the average use in thousandths, and the same in percent of the request.
+    /// The desired replicas, the average usage in thousandths, and that usage as a percentage of the request.
     fn replicas(&self, pods: &[Measured<'_>], replicas: i64) -> Result<(i64, i128, Option<i128>), String> {
         if pods.is_empty() {
             return Err("no pods returned by selector while calculating replica count".to_owned());
@@ -171,7 +171,7 @@ impl Usage<'_> {
             all = Sums { pods: all.pods + unready.pods, requested: all.requested + unready.requested, ..all };
         }
         if missing.pods > 0 {
-            // Those without metrics use nothing before more pods come, and all that they may before any goes.
+            // Pods without metrics count as idle for a scale-up, and as fully used for a scale-down.
             let full = match self.target {
                 Target::Utilization(percent) => missing.requested * percent.max(100) / 100,
                 Target::Value(value) => missing.pods * value,
@@ -191,7 +191,7 @@ impl Usage<'_> {
         i64::try_from(if stays { replicas } else { wanted }).unwrap_or(i64::MAX)
     }
 
-    /// Use by target, in thousandths.
+    /// The ratio of usage to target, in thousandths.
     fn ratio(&self, sums: &Sums) -> i128 {
         match self.target {
             Target::Utilization(percent) => sums.used * 100 / sums.requested.max(1) * 1000 / percent.max(1),
@@ -199,7 +199,7 @@ impl Usage<'_> {
         }
     }
 
-    /// What the pod's containers ask for.
+    /// The sum of the requests of the pod's containers.
     fn requested(&self, pod: &Value) -> Result<i128, String> {
         let sidecars =
             list_at(pod, "/spec/initContainers").iter().filter(|it| str_at(it, "/restartPolicy") == "Always");
@@ -214,7 +214,7 @@ impl Usage<'_> {
         counted.map(of_container).sum()
     }
 
-    /// What the pod's containers use; nothing where it is not known of each.
+    /// The total usage of the pod's containers; `None` unless it is known for each.
     fn used(&self, metrics: &Value) -> Option<i128> {
         let containers = list_at(metrics, "/containers").iter();
         let counted = containers.filter(|it| self.container.is_none_or(|name| str_at(it, "/name") == name));
@@ -223,7 +223,7 @@ impl Usage<'_> {
         amounts.sum()
     }
 
-    /// Whether the pod may still be busy with its start, which says nothing of its load.
+    /// Whether the pod may still be starting, so that its CPU usage does not reflect its load.
     fn is_starting(&self, pod: &Value) -> bool {
         if self.resource != "cpu" {
             return false;
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_computed_is_said_in_the_words_of_kubernetes() {
+    fn errors_use_kubernetes_messages() {
         let target = || json!({"type": "Utilization", "averageUtilization": 50});
         let mut without = Value::clone(&pod("web-1", "Running", true));
         without["spec"]["containers"][0]["resources"] = json!({});

@@ -1,11 +1,11 @@
-//! Figures and texts as recorded from Kubernetes 1.36.
+//! Counts and messages as recorded from Kubernetes 1.36.
 
 use proptest::prelude::*;
 
 use super::*;
 
 #[test]
-fn figures_are_those_of_the_recordings() {
+fn counts_match_the_recordings() {
     for (spec, selected, healthy, scale, expected) in [
         (json!({"minAvailable": 1}), 0, 0, 0, (0, 1, 0)),
         (json!({"minAvailable": 2}), 3, 3, 0, (3, 2, 1)),
@@ -23,8 +23,8 @@ fn figures_are_those_of_the_recordings() {
         (json!({"maxUnavailable": 5}), 2, 2, 2, (2, 0, 2)),
         (json!({}), 2, 2, 2, (0, 0, 0)),
     ] {
-        let figures = allowance(&spec, selected, healthy, scale);
-        assert_eq!((figures.expected, figures.desired_healthy, figures.allowed), expected, "{spec}");
+        let counts = allowance(&spec, selected, healthy, scale);
+        assert_eq!((counts.expected, counts.desired_healthy, counts.allowed), expected, "{spec}");
     }
 }
 
@@ -37,10 +37,10 @@ proptest! {
     fn evicting_all_that_is_allowed_leaves_what_is_desired(amount in amount(), max in any::<bool>(),
                                                            scale in 0..20_i64, healthy in 0..20_i64) {
         let spec = if max { json!({"maxUnavailable": amount}) } else { json!({"minAvailable": amount}) };
-        let figures = allowance(&spec, scale, healthy, scale);
-        prop_assert!(figures.allowed >= 0 && figures.allowed <= healthy);
-        prop_assert!(figures.allowed == 0 || healthy - figures.allowed >= figures.desired_healthy);
-        prop_assert!(figures.desired_healthy >= 0);
+        let counts = allowance(&spec, scale, healthy, scale);
+        prop_assert!(counts.allowed >= 0 && counts.allowed <= healthy);
+        prop_assert!(counts.allowed == 0 || healthy - counts.allowed >= counts.desired_healthy);
+        prop_assert!(counts.desired_healthy >= 0);
     }
 
     #[test]
@@ -113,7 +113,7 @@ fn replicas_of_a_deployment_are_counted_through_its_replica_sets() {
 }
 
 #[test]
-fn pods_without_a_controller_are_complained_about() {
+fn unmanaged_pods_cause_a_warning() {
     let objects = vec![(POD_DISRUPTION_BUDGETS, budget(json!({"maxUnavailable": "50%"}))), (PODS, pod("bare", None))];
     let plan = planned(objects, Utc::now());
     assert_eq!(written(&plan)["expectedPods"], 0);
@@ -155,7 +155,7 @@ fn granted_evictions_count_as_done_for_two_minutes() {
 }
 
 #[test]
-fn a_pod_that_came_back_under_its_name_is_not_the_one_that_was_let_go() {
+fn a_recreated_pod_does_not_count_as_disrupted() {
     let now = Utc::now();
     let mut budget = budget(json!({"minAvailable": 1}));
     budget["status"] = json!({"disruptedPods": {"p1": timestamp::format(now - TimeDelta::seconds(10))}});
@@ -175,7 +175,7 @@ fn a_status_that_is_right_is_left_alone() {
 }
 
 #[test]
-fn only_budgets_that_select_the_pod_are_looked_at() {
+fn only_budgets_that_select_the_pod_are_reconciled() {
     let mut other = budget(json!({"minAvailable": 1}));
     other["metadata"]["name"] = "other".into();
     other["spec"]["selector"] = json!({"matchLabels": {"app": "db"}});

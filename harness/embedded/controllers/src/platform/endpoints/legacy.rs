@@ -13,13 +13,13 @@ use crate::runtime::{Action, View};
 const MANAGED_BY: &str = "endpoints.kubernetes.io/managed-by";
 const MANAGER: &str = "endpoint-controller";
 
-/// The actions that make the Endpoints of a Service what they should be.
+/// The actions that reconcile a Service's Endpoints.
 pub fn plan(view: &View, key: &ObjectKey) -> Vec<Action> {
     let existing = view.get(&ENDPOINTS, key);
     let Some(service) = view.get(&SERVICES, key) else {
-        // Endpoints that somebody wrote without a Service are theirs.
-        let ours = existing.filter(|e| object::label(e, MANAGED_BY) == Some(MANAGER) && !object::is_deleting(e));
-        return ours.map(|e| Action::delete(ENDPOINTS, e)).into_iter().collect();
+        // Endpoints without a Service are deleted only if this controller manages them.
+        let managed = existing.filter(|e| object::label(e, MANAGED_BY) == Some(MANAGER) && !object::is_deleting(e));
+        return managed.map(|e| Action::delete(ENDPOINTS, e)).into_iter().collect();
     };
     let Some(subsets) = subsets(view, service) else { return Vec::new() };
     let labels = labels(service, &[(MANAGED_BY, MANAGER)]);
@@ -95,7 +95,7 @@ fn address(service: &Value, pod: &Value) -> Value {
     address
 }
 
-/// As in slices, but a port without a name does not mention it.
+/// Converts a slice port to an Endpoints port, which omits an empty name.
 fn legacy_port(port: &Value) -> Value {
     let mut port = port.clone();
     if let Value::Object(map) = &mut port

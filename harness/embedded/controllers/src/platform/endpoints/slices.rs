@@ -15,7 +15,7 @@ const MANAGER: &str = "endpointslice-controller.k8s.io";
 /// Endpoints per slice.
 const CAPACITY: usize = 100;
 
-/// The actions that make the slices of a Service what they should be.
+/// The actions that reconcile a Service's slices.
 pub fn plan(view: &View, key: &ObjectKey) -> Vec<Action> {
     let existing: Vec<&Object> = view
         .list(&ENDPOINT_SLICES, &key.namespace)
@@ -31,7 +31,7 @@ pub fn plan(view: &View, key: &ObjectKey) -> Vec<Action> {
     reconcile(service, existing, desired(view, service))
 }
 
-/// What a slice should say.
+/// The desired content of a slice.
 #[derive(Clone, Debug, PartialEq)]
 struct Content {
     family: &'static str,
@@ -100,10 +100,10 @@ fn endpoint(view: &View, service: &Value, pod: &Value, address: &str) -> Value {
     endpoint
 }
 
-/// Reuses slices with the same ports first, then any; makes and removes as few as possible.
+/// Reuses slices with the same ports first, then any; creates and deletes as few as possible.
 fn reconcile(service: &Object, mut existing: Vec<&Object>, desired: Vec<Content>) -> Vec<Action> {
     let mut actions = Vec::new();
-    let mut homeless = Vec::new();
+    let mut unmatched = Vec::new();
     for content in desired {
         let same = |slice: &&Object| {
             str_at(slice, "/addressType") == content.family
@@ -111,10 +111,10 @@ fn reconcile(service: &Object, mut existing: Vec<&Object>, desired: Vec<Content>
         };
         match existing.iter().position(same) {
             Some(at) => actions.extend(update(service, existing.remove(at), &content)),
-            None => homeless.push(content),
+            None => unmatched.push(content),
         }
     }
-    for content in homeless {
+    for content in unmatched {
         match existing.iter().position(|slice| str_at(slice, "/addressType") == content.family) {
             Some(at) => actions.extend(update(service, existing.remove(at), &content)),
             None => actions.push(Action::create(ENDPOINT_SLICES, new(service, &content))),
@@ -128,7 +128,7 @@ fn update(service: &Value, slice: &Object, content: &Content) -> Option<Action> 
     let mut changed = Value::clone(slice);
     object::metadata_mut(&mut changed).insert("labels".into(), slice_labels(service));
     for (field, value) in [("endpoints", &content.endpoints), ("ports", &content.ports)] {
-        // Whether nothing is stored as null or left out is all the same.
+        // A null field and an absent field are equivalent.
         if changed.get(field).unwrap_or(&Value::Null) != value {
             changed[field] = value.clone();
         }

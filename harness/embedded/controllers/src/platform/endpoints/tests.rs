@@ -119,12 +119,12 @@ fn a_hundred_endpoints_fill_a_slice() {
 }
 
 #[test]
-fn services_without_a_selector_are_left_to_whoever_made_them() {
+fn services_without_a_selector_are_not_managed() {
     assert!(slices(vec![service(json!({"selector": null}))]).is_empty());
 }
 
 #[test]
-fn endpoints_tell_ready_from_unready_and_forget_the_terminating() {
+fn endpoints_separate_ready_from_unready_and_omit_terminating_pods() {
     let mut leaving = pod("c", true);
     leaving["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z".into();
     let objects = vec![service(json!({})), (PODS, pod("a", true)), (PODS, pod("b", false)), (PODS, leaving)];
@@ -141,7 +141,7 @@ fn endpoints_tell_ready_from_unready_and_forget_the_terminating() {
 }
 
 #[test]
-fn endpoints_of_a_service_that_is_gone_go_too_unless_they_are_somebody_elses() {
+fn only_managed_endpoints_are_deleted_with_their_service() {
     for (labels, expected) in
         [(json!({"endpoints.kubernetes.io/managed-by": "endpoint-controller"}), 1), (json!({}), 0)]
     {

@@ -1,4 +1,4 @@
-//! The ways of deletion as recorded from Kubernetes 1.36, decided on views made by hand.
+//! Deletion propagation as recorded from Kubernetes 1.36, tested on hand-built views.
 
 use embedded_apimachinery::resource::{CONFIG_MAPS, CUSTOM_RESOURCE_DEFINITIONS, NODES, PODS};
 use serde_json::json;
@@ -21,7 +21,7 @@ fn deleting(mut object: Value, finalizer: &str) -> Value {
     object
 }
 
-/// What the collector does about the ConfigMap `name`, in short.
+/// A summary of the collector's actions for the ConfigMap `name`.
 fn decided(name: &str, maps: Vec<Value>) -> Vec<String> {
     let view = View::of(maps.into_iter().map(|map| (CONFIG_MAPS, map)));
     decided_in(&view, &CONFIG_MAPS, name)
@@ -63,7 +63,7 @@ fn one_present_owner_is_enough_and_absent_ones_are_struck_off() {
 }
 
 #[test]
-fn an_owner_in_the_foreground_waits_for_who_blocks_it() {
+fn foreground_deletion_waits_for_blocking_dependents() {
     let owner = deleting(map("o", None), FOREGROUND);
     assert!(decided("o", vec![owner.clone(), map("d", Some("o"))]).is_empty());
     assert_eq!(decided("d", vec![owner.clone(), map("d", Some("o"))]), ["delete d Background"]);
@@ -81,7 +81,7 @@ fn foreground_deletion_reaches_dependents_of_dependents() {
 }
 
 #[test]
-fn an_orphaning_owner_lets_go_before_it_goes() {
+fn orphan_deletion_removes_owner_references_first() {
     let owner = deleting(map("o", None), ORPHAN);
     assert_eq!(
         decided("o", vec![owner, map("d", Some("o"))]),
@@ -111,7 +111,7 @@ fn owners_may_live_outside_of_namespaces() {
 }
 
 #[test]
-fn deletions_bring_up_dependents_and_waiting_owners() {
+fn deletions_enqueue_dependents_and_waiting_owners() {
     let view = View::of([
         (CONFIG_MAPS, map("child", Some("middle"))),
         (CONFIG_MAPS, deleting(map("parent", None), FOREGROUND)),

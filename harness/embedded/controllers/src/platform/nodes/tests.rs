@@ -48,7 +48,7 @@ fn written(plan: &Plan) -> Option<(&'static str, &Value)> {
 }
 
 #[test]
-fn a_new_node_gets_a_network_of_its_own_and_loses_the_taint_of_its_birth() {
+fn a_new_node_gets_a_pod_cidr_and_loses_its_initial_taint() {
     let born = json!({"metadata": {"name": "n", "creationTimestamp": "2030-01-01T00:00:00Z"}, "spec": {
         "unschedulable": true, "taints": [{"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}]}});
     let other = json!({"metadata": {"name": "other"}, "spec": {"podCIDR": "10.244.0.0/24"}});
@@ -63,7 +63,7 @@ fn a_new_node_gets_a_network_of_its_own_and_loses_the_taint_of_its_birth() {
 }
 
 #[test]
-fn a_controller_that_has_just_begun_gives_nodes_the_time_to_be_heard() {
+fn the_grace_period_restarts_with_the_controller() {
     for (since, is_lost) in [(0, true), (60, false)] {
         let mut controller = NodeLifecycle { since: at(since), ..controller() };
         let view = View::of(vec![(NODES, node("True", json!({})))]);
@@ -132,8 +132,9 @@ fn taints_that_are_right_keep_the_time_they_were_added() {
 /// The effects of the taints that a node gets for being lost, after `plan`.
 fn effects(plan: &Plan, before: &Value) -> Vec<String> {
     let node = written(plan).map_or(before, |(_, node)| node);
-    let ours = list_at(node, "/spec/taints").iter().filter(|t| str_at(t, "/key") == "node.kubernetes.io/unreachable");
-    ours.map(|taint| str_at(taint, "/effect").to_owned()).collect()
+    let unreachable_taints =
+        list_at(node, "/spec/taints").iter().filter(|t| str_at(t, "/key") == "node.kubernetes.io/unreachable");
+    unreachable_taints.map(|taint| str_at(taint, "/effect").to_owned()).collect()
 }
 
 fn lost(name: &str, effects: &[&str]) -> Value {
@@ -144,15 +145,15 @@ fn lost(name: &str, effects: &[&str]) -> Value {
 }
 
 #[test]
-fn pods_are_driven_out_unless_too_many_nodes_are_lost() {
+fn pods_are_evicted_unless_too_many_nodes_are_unreachable() {
     let both = vec!["NoSchedule", "NoExecute"];
     for (others, before, expected) in [
         (vec!["True"], vec![], both.clone()),
         (vec!["True", "Unknown"], vec![], both.clone()),
-        // Most nodes: where it has begun it goes on, elsewhere it does not begin.
+        // Most nodes unready: started evictions continue, and no new ones start.
         (vec!["True", "Unknown", "Unknown"], vec![], vec!["NoSchedule"]),
         (vec!["True", "Unknown", "Unknown"], both.clone(), both.clone()),
-        // All nodes: it is taken back.
+        // All nodes unready: the `NoExecute` taint is removed.
         (vec!["Unknown", "Unknown"], vec![], vec!["NoSchedule"]),
         (vec![], both.clone(), vec!["NoSchedule"]),
     ] {
@@ -164,7 +165,7 @@ fn pods_are_driven_out_unless_too_many_nodes_are_lost() {
 }
 
 #[test]
-fn pods_are_driven_out_of_one_node_after_the_other() {
+fn pods_are_evicted_from_one_node_at_a_time() {
     let (a, b) = (lost("a", &["NoSchedule"]), lost("b", &["NoSchedule"]));
     let view = View::of([(NODES, a.clone()), (NODES, b.clone()), (NODES, other("o", "True"))]);
     let mut controller = controller();
@@ -178,7 +179,7 @@ fn pods_are_driven_out_of_one_node_after_the_other() {
 }
 
 #[test]
-fn a_change_of_how_many_are_well_brings_up_every_node() {
+fn a_readiness_change_enqueues_every_node() {
     let view = View::of([(NODES, other("a", "True")), (NODES, other("b", "Unknown"))]);
     let change = |before: &str, after: &str| Change {
         resource: NODES,

@@ -1,4 +1,4 @@
-//! One claim: find it a volume, have one made, or say what it is waiting for.
+//! Reconciles one claim: binds a volume, provisions one, or reports what the claim is waiting for.
 
 use std::path::Path;
 
@@ -77,7 +77,7 @@ fn look_for_volume(view: &View, claim: &Object, root: &Path) -> Vec<Action> {
             vec![Action::normal(claim, "FailedBinding", message)]
         }
         Provisioning::Make(actions) => actions,
-        Provisioning::BySomebodyElse(message) => vec![Action::normal(claim, "ExternalProvisioning", message)],
+        Provisioning::External(message) => vec![Action::normal(claim, "ExternalProvisioning", message)],
         Provisioning::Impossible(message) => vec![Action::warning(claim, "ProvisioningFailed", message)],
     }
 }
@@ -112,7 +112,7 @@ fn awaited_consumer(view: &View, claim: &Object) -> Action {
     }
 }
 
-/// The volume with a reference to the claim. What a person reserved stays marked as theirs.
+/// The volume with a `claimRef` to the claim. A volume that a user pre-bound is not marked as bound by the controller.
 fn reserved(volume: &Value, claim: &Value) -> Value {
     let mut volume = volume.clone();
     if volume.pointer("/spec/claimRef/name").is_none() {

@@ -11,7 +11,7 @@ use crate::runtime::{Action, Change, Controller, Plan, View};
 const CLAIM_FINALIZER: &str = "kubernetes.io/pvc-protection";
 const VOLUME_FINALIZER: &str = "kubernetes.io/pv-protection";
 
-/// Takes the finalizers off that the API server puts on. Keys without a namespace are volumes, others claims.
+/// Removes the protection finalizers that the API server adds. Keys without a namespace are volumes, others claims.
 pub struct VolumeProtection;
 
 impl Controller for VolumeProtection {
@@ -53,7 +53,7 @@ impl Controller for VolumeProtection {
     }
 }
 
-/// Pods count once they have a node: before that they could not start with a claim that is going away.
+/// Only scheduled pods count: an unscheduled pod cannot start with a terminating claim.
 fn is_used(view: &View, claim: &ObjectKey) -> bool {
     view.list(&PODS, &claim.namespace)
         .filter(|pod| !str_at(pod, "/spec/nodeName").is_empty())

@@ -1,4 +1,4 @@
-//! Volumes made on demand: directories of the host.
+//! Dynamic provisioning of volumes as host directories.
 
 use std::path::Path;
 
@@ -11,12 +11,12 @@ use serde_json::{Value, json};
 use super::{LOCAL_PROVISIONER, PROVISIONED_BY, PROVISIONER};
 use crate::runtime::Action;
 
-/// Who makes the volume for a claim.
+/// How the volume for a claim is provisioned.
 pub enum Provisioning {
     Make(Vec<Action>),
-    /// The text of the Event that says who is awaited.
-    BySomebodyElse(String),
-    /// The text of the Event that says why nobody can.
+    /// The message of the Event that names the external provisioner.
+    External(String),
+    /// The message of the Event that explains why provisioning failed.
     Impossible(String),
 }
 
@@ -31,7 +31,7 @@ pub fn plan(claim: &Object, class: Option<&Object>, node: Option<&str>, root: &P
         name if name.starts_with("kubernetes.io/") => {
             Provisioning::Impossible(format!("no volume plugin matched name: {name}"))
         }
-        name => Provisioning::BySomebodyElse(format!(
+        name => Provisioning::External(format!(
             "Waiting for a volume to be created either by the external provisioner '{name}' or manually by the system \
              administrator. If volume creation is delayed, please verify that the provisioner is running and correctly \
              registered."

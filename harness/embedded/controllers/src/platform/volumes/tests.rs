@@ -46,7 +46,7 @@ impl Cluster {
         let now = DeleteOptions { grace_period: Some(0), ..Default::default() };
         Api::delete(&self.store, &Actor::system("test"), resource, "ns", name, &now).unwrap();
         self.settle();
-        // The API server removes what has no finalizer left; the bare store has to be told.
+        // The API server removes objects without finalizers; the bare store needs a second delete.
         let released = self.store.find(resource, "ns", name).is_some_and(|o| object::finalizers(&o).next().is_none());
         if released {
             Api::delete(&self.store, &Actor::system("test"), resource, "ns", name, &now).unwrap();

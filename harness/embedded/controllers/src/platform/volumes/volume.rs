@@ -1,4 +1,4 @@
-//! One volume: its phase, and what becomes of it once its claim is gone.
+//! Reconciles one volume: its phase, and its reclamation once its claim is deleted.
 
 use std::path::{Path, PathBuf};
 
@@ -11,11 +11,11 @@ use serde_json::Value;
 use super::{LOCAL_PROVISIONER, PROVISIONED_BY, PROVISIONER, claim_key};
 use crate::runtime::{Action, View};
 
-/// `root` is where the data of volumes that were made here lies.
+/// `root` is the parent directory of volumes that this controller provisioned.
 pub fn plan(view: &View, volume: &Object, root: &Path) -> Vec<Action> {
     let uid = str_at(volume, "/spec/claimRef/uid");
     let Some(key) = claim_key(volume).filter(|_| !uid.is_empty()) else {
-        // Free, or reserved for a claim that is still to come.
+        // Free, or reserved for a claim that does not exist yet.
         return phase(volume, "Available");
     };
     let claim = view.get(&PERSISTENT_VOLUME_CLAIMS, &key).filter(|claim| object::uid(claim) == uid);
@@ -24,7 +24,7 @@ pub fn plan(view: &View, volume: &Object, root: &Path) -> Vec<Action> {
         Some(name) if name == object::name(volume) => phase(volume, "Bound"),
         // The claim will name this volume in a moment.
         Some("") => Vec::new(),
-        Some(_) => give_back(volume),
+        Some(_) => unbind(volume),
     }
 }
 
@@ -38,7 +38,7 @@ fn phase(volume: &Object, phase: &str) -> Vec<Action> {
     vec![Action::write_status(PERSISTENT_VOLUMES, changed)]
 }
 
-/// The claim is gone. The volume keeps the reference, so that nobody else gets its data.
+/// Releases a volume whose claim is deleted. It keeps its `claimRef`, so that no other claim gets its data.
 fn release(volume: &Object, root: &Path) -> Vec<Action> {
     if str_at(volume, "/status/phase") != "Released" {
         return phase(volume, "Released");
@@ -52,17 +52,17 @@ fn release(volume: &Object, root: &Path) -> Vec<Action> {
     }
 }
 
-/// The directory of a volume that was made here. What a volume says of itself is not enough: anybody may write one, and
-/// what is removed is removed from the host.
+/// The directory of a volume that this controller provisioned. The annotation alone is not trusted: any client can
+/// create a volume, and the directory is removed from the host.
 fn data_of(volume: &Object, root: &Path) -> Option<PathBuf> {
-    let ours = matches!(object::annotation(volume, PROVISIONED_BY), Some(PROVISIONER | LOCAL_PROVISIONER));
+    let provisioned_here = matches!(object::annotation(volume, PROVISIONED_BY), Some(PROVISIONER | LOCAL_PROVISIONER));
     let path = PathBuf::from(str_at(volume, "/spec/hostPath/path"));
     let inside = path.parent() == Some(root) && path.file_name().is_some();
-    (ours && inside).then_some(path)
+    (provisioned_here && inside).then_some(path)
 }
 
-/// The claim was bound to another volume meanwhile: a reservation that a controller made is taken back.
-fn give_back(volume: &Object) -> Vec<Action> {
+/// Unbinds a volume whose claim was bound to another volume meanwhile, if a controller made the reservation.
+fn unbind(volume: &Object) -> Vec<Action> {
     if object::annotation(volume, BOUND_BY_CONTROLLER).is_none() {
         return Vec::new();
     }

@@ -1,7 +1,7 @@
-//! CronJobs: a Job at every moment of a schedule.
+//! CronJobs: one Job for each scheduled time.
 //!
-//! - [`schedule`]: the moments
-//! - [`status`]: what was started, and how it ended
+//! - [`schedule`]: the scheduled times
+//! - [`status`]: the started Jobs and their results
 //!
 //! The rules are those of k8s.io/kubernetes/pkg/controller/cronjob.
 
@@ -22,11 +22,11 @@ use super::job;
 use crate::runtime::{Action, Change, Controller, Outcome, Plan, Report, View};
 use schedule::{Problem, Schedule};
 
-/// The moment a Job was meant for.
+/// Annotation with the time that a Job was scheduled for.
 const SCHEDULED: &str = "batch.kubernetes.io/cronjob-scheduled-timestamp";
-/// More missed moments than this are worth a warning.
+/// More missed start times than this cause a warning.
 const MANY_MISSED: i64 = 100;
-/// Firing this much late makes sure that the moment has come.
+/// Added to the timer to make sure that the scheduled time has passed.
 const MARGIN: Duration = Duration::from_millis(100);
 
 pub struct CronJobs;
@@ -59,7 +59,7 @@ impl Controller for CronJobs {
                 let next = schedule.next(now).and_then(|next| (next - now).to_std().ok());
                 plan.recheck = next.map(|wait| wait + MARGIN);
             }
-            Err(problem) => plan.push(complain(cron_job, problem)),
+            Err(problem) => plan.push(warning_for(cron_job, problem)),
         }
         plan
     }
@@ -71,7 +71,7 @@ impl Controller for CronJobs {
     }
 }
 
-fn complain(cron_job: &Object, problem: Problem) -> Action {
+fn warning_for(cron_job: &Object, problem: Problem) -> Action {
     match problem {
         Problem::UnknownTimeZone(zone) => Action::warning(
             cron_job,
@@ -85,7 +85,7 @@ fn complain(cron_job: &Object, problem: Problem) -> Action {
     }
 }
 
-/// What to do about the newest moment that has come since the last one.
+/// The actions for the most recent scheduled time since the last run.
 fn fire(cron_job: &Object, jobs: &[&Object], schedule: &Schedule, now: DateTime<Utc>) -> Vec<Action> {
     let last = timestamp::parse(str_at(cron_job, "/status/lastScheduleTime"));
     let created = timestamp::parse(str_at(cron_job, "/metadata/creationTimestamp")).unwrap_or(now);
@@ -124,7 +124,7 @@ fn fire(cron_job: &Object, jobs: &[&Object], schedule: &Schedule, now: DateTime<
     actions
 }
 
-/// The Job of one moment. Its name tells the moment, so that there cannot be two.
+/// The Job for one scheduled time. Its name encodes the time, which prevents duplicates.
 fn job_for(cron_job: &Object, schedule: &Schedule, at: DateTime<Utc>) -> Value {
     let template = &cron_job["spec"]["jobTemplate"];
     let mut job = json!({"apiVersion": "batch/v1", "kind": "Job",
@@ -157,7 +157,7 @@ fn forget_history(cron_job: &Object, jobs: &[&Object]) -> Vec<Action> {
     gone.into_iter().map(|job| delete(cron_job, job)).collect()
 }
 
-/// Background deletion: the garbage collector takes the pods.
+/// Background deletion: the garbage collector deletes the pods.
 fn delete(cron_job: &Object, job: &Object) -> Action {
     Action::delete(JOBS, job).reported(Report {
         about: cron_job.clone(),

@@ -19,14 +19,14 @@ enum Rule {
     Every(TimeDelta),
 }
 
-/// Why there is no schedule.
+/// Why a schedule is invalid.
 #[derive(Debug, PartialEq)]
 pub enum Problem {
     UnknownTimeZone(String),
     Unparseable(String),
 }
 
-/// The newest moment to fire at, and how many there were.
+/// The most recent scheduled time, and how many have passed.
 #[derive(Debug, PartialEq)]
 pub struct Due {
     pub at: DateTime<Utc>,
@@ -34,7 +34,7 @@ pub struct Due {
 }
 
 impl Schedule {
-    /// Of `spec.schedule` and `spec.timeZone`; without one the time is UTC.
+    /// Parses `spec.schedule` and `spec.timeZone`, which defaults to UTC.
     pub fn of(cron_job: &Value) -> Result<Self, Problem> {
         let zone = match str_at(cron_job, "/spec/timeZone") {
             "" => Tz::UTC,
@@ -51,7 +51,7 @@ impl Schedule {
         Ok(Self { rule, zone })
     }
 
-    /// The first moment after this one.
+    /// The first scheduled time after `after`.
     pub fn next(&self, after: DateTime<Utc>) -> Option<DateTime<Utc>> {
         match &self.rule {
             Rule::Cron(cron) => {
@@ -61,7 +61,7 @@ impl Schedule {
         }
     }
 
-    /// The newest moment after `since` that is not after `now`.
+    /// The most recent scheduled time after `since` that is not after `now`.
     pub fn due(&self, since: DateTime<Utc>, now: DateTime<Utc>) -> Option<Due> {
         let first = self.next(since).filter(|first| *first <= now)?;
         let gap = (self.next(first)? - first).num_seconds().max(1);
@@ -76,7 +76,7 @@ impl Schedule {
         Some(Due { at, missed })
     }
 
-    /// A moment as it is written in the annotation of Jobs: in the schedule's own time zone.
+    /// Formats a time for the annotation of Jobs, in the schedule's time zone.
     pub fn local(&self, time: DateTime<Utc>) -> String {
         time.with_timezone(&self.zone).to_rfc3339_opts(SecondsFormat::Secs, true)
     }
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_apart() {
+    fn invalid_time_zones_and_schedules_are_distinct_errors() {
         let problem =
             |text: &str, zone: &str| Schedule::of(&json!({"spec": {"schedule": text, "timeZone": zone}})).err();
         assert_eq!(problem("* * * * *", "Mars/Base"), Some(Problem::UnknownTimeZone("Mars/Base".into())));

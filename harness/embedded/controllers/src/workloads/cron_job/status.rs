@@ -1,4 +1,4 @@
-//! What a CronJob started, and how it ended.
+//! The status of a CronJob: the Jobs it started, and their results.
 
 use embedded_apimachinery::object::{self, list_at, str_at};
 use embedded_apimachinery::resource::CRON_JOBS;
@@ -64,7 +64,7 @@ fn unexpected(cron_job: &Object, jobs: &[&Object], outcome: &Outcome) -> Vec<Act
     strange.map(|job| Action::warning(cron_job, "UnexpectedJob", message(job))).collect()
 }
 
-/// The newest completion; times of this format sort as texts.
+/// The latest completion time; timestamps of this format sort as strings.
 fn last_success(cron_job: &Value, jobs: &[&Object]) -> String {
     let succeeded = jobs.iter().filter(|job| object::condition_is_true(job, "Complete"));
     let times = succeeded.map(|job| str_at(job, "/status/completionTime"));

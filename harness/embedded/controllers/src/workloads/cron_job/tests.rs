@@ -1,4 +1,4 @@
-//! CronJobs over the raw store; the time is told to the plan.
+//! CronJobs over the raw store; the time is passed to `plan`.
 
 use super::*;
 use crate::testing::Cluster;
@@ -14,7 +14,7 @@ fn cron_job(spec: Value) -> Value {
     cron_job
 }
 
-/// One that was created at a time when yesterday's firing had not come yet.
+/// A cluster with a CronJob that was created 24 hours ago, so that one run is due.
 fn cluster(spec: Value) -> Cluster {
     let mut cluster = Cluster::new(vec![Box::new(CronJobs)]);
     let mut cron_job = cron_job(spec);
@@ -32,7 +32,7 @@ fn finish(cluster: &Cluster, job: &str, kind: &str) {
     });
 }
 
-/// What the controller would do at this time about a CronJob with this status.
+/// The controller's plan at this time for a CronJob with this status.
 fn plan(spec: Value, status: Value, jobs: Vec<Value>, now: &str) -> Plan {
     let mut cron_job = cron_job(spec);
     cron_job["metadata"] =
@@ -48,7 +48,7 @@ fn plan(spec: Value, status: Value, jobs: Vec<Value>, now: &str) -> Plan {
     CronJobs.plan(&view, &ObjectKey::new("ns", "c"), timestamp::parse(now).unwrap())
 }
 
-/// The names of Jobs that a plan makes and removes, and the reasons of its events.
+/// The names of Jobs that a plan creates and deletes, and the reasons of its events.
 fn outline(plan: &Plan) -> Vec<String> {
     let line = |action: &Action| match action {
         Action::Create { object, .. } => format!("create {}", object::name(object)),
@@ -95,7 +95,7 @@ fn a_job_that_vanishes_is_noted() {
     cluster.settle();
     assert_eq!(cluster.status(&CRON_JOBS, "c").get("active"), None);
     assert!(cluster.events().contains(&format!("CronJob/c: MissingJob: Active job went missing: {job}")));
-    assert!(cluster.list(&JOBS).is_empty(), "a moment fires once");
+    assert!(cluster.list(&JOBS).is_empty(), "each scheduled time fires once");
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn policies_decide_about_overlap() {
 }
 
 #[test]
-fn what_is_too_late_does_not_fire() {
+fn runs_past_the_starting_deadline_are_skipped() {
     let late = |deadline: Value, now: &str| {
         outline(&plan(json!({"startingDeadlineSeconds": deadline}), json!({}), vec![], now))
     };
@@ -146,7 +146,7 @@ fn the_oldest_finished_jobs_are_forgotten() {
 }
 
 #[test]
-fn unusable_schedules_are_complained_about() {
+fn invalid_schedules_cause_warnings() {
     let now = "2030-01-01T01:00:00Z";
     assert_eq!(outline(&plan(json!({"schedule": "x"}), json!({}), vec![], now)), ["UnparseableSchedule"]);
     assert_eq!(outline(&plan(json!({"timeZone": "Mars/Base"}), json!({}), vec![], now)), ["UnknownTimeZone"]);

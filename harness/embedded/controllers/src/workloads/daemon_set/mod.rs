@@ -1,7 +1,7 @@
 //! DaemonSets: one pod on every node that fits.
 //!
-//! - [`placement`]: which nodes want a pod, and the pod that a node gets
-//! - [`manage`]: pods to make and to remove
+//! - [`placement`]: which nodes are eligible for a pod, and the pod that a node gets
+//! - [`manage`]: pods to create and to delete
 //! - [`roll`]: the rolling update
 //! - [`status`]: the counters
 //!
@@ -32,7 +32,7 @@ const HASH_LABEL: &str = "controller-revision-hash";
 
 #[derive(Default)]
 pub struct DaemonSets {
-    patience: manage::Patience,
+    backoff: manage::FailedPodBackoff,
 }
 
 impl Controller for DaemonSets {
@@ -57,7 +57,7 @@ impl Controller for DaemonSets {
 
     fn plan(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>) -> Plan {
         let Some(set) = view.get(&DAEMON_SETS, key).filter(|set| !object::is_deleting(set)) else {
-            self.patience.forget(key);
+            self.backoff.forget(key);
             return Plan::default();
         };
         let claim = claim(view, set, &PODS, |_| true);
@@ -67,10 +67,10 @@ impl Controller for DaemonSets {
         }
         let (update, promotion) = revisions.current(view, set, HASH_LABEL);
         let by_node = by_node(&claim.owned);
-        let round = Round { view, set, update: &update, by_node: &by_node, now };
-        let mut plan = manage::next(&round, &mut self.patience);
+        let ctx = SyncContext { view, set, update: &update, by_node: &by_node, now };
+        let mut plan = manage::next(&ctx, &mut self.backoff);
         if plan.actions.is_empty() {
-            plan.actions.extend(roll::next(&round));
+            plan.actions.extend(roll::next(&ctx));
         }
         plan.actions.splice(0..0, promotion);
         let hashes: HashSet<&str> = claim.owned.iter().map(|pod| label_of(pod)).chain([update.hash.as_str()]).collect();
@@ -86,15 +86,15 @@ impl Controller for DaemonSets {
         let owned = claim(view, set, &PODS, |_| true).owned;
         let (update, _) = Revisions::of(view, set).current(view, set, HASH_LABEL);
         let by_node = by_node(&owned);
-        let status = status::of(&Round { view, set, update: &update, by_node: &by_node, now });
+        let status = status::of(&SyncContext { view, set, update: &update, by_node: &by_node, now });
         let mut plan = Plan::of(super::status::set_status(DAEMON_SETS, set, status).into_iter().collect());
         plan.recheck = pods::next_available(&owned, min_ready_seconds(set), now);
         plan
     }
 }
 
-/// What decisions about one DaemonSet are made from.
-struct Round<'a> {
+/// The inputs of one reconcile of a DaemonSet.
+struct SyncContext<'a> {
     view: &'a View,
     set: &'a Object,
     update: &'a Revision,
@@ -102,7 +102,7 @@ struct Round<'a> {
     now: DateTime<Utc>,
 }
 
-impl Round<'_> {
+impl SyncContext<'_> {
     fn nodes(&self) -> impl Iterator<Item = &Object> {
         self.view.all(&NODES)
     }
@@ -127,7 +127,7 @@ fn template_generation(set: &Value) -> Option<&str> {
     object::annotation(set, "deprecated.daemonset.template.generation")
 }
 
-/// Pods by the node they are on or meant for, the oldest first. Those that ended and are being removed do not count.
+/// Pods by their current or target node, oldest first. Terminated pods that are being deleted do not count.
 fn by_node(pods: &[Object]) -> BTreeMap<&str, Vec<&Object>> {
     let mut by_node: BTreeMap<&str, Vec<&Object>> = BTreeMap::new();
     for pod in pods.iter().filter(|pod| !(object::is_deleting(pod) && object::pod_is_terminal(pod))) {

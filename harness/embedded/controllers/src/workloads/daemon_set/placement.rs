@@ -1,4 +1,4 @@
-//! Which nodes want a pod of a DaemonSet, and the pod that a node gets.
+//! Which nodes are eligible for a pod of a DaemonSet, and the pod that a node gets.
 
 use embedded_apimachinery::object::{self, list_at, str_at};
 use embedded_apimachinery::placement::{node_matches_pod, untolerated_taint};
@@ -11,31 +11,31 @@ use crate::workloads::revisions::Revision;
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 
-/// What a node means for a DaemonSet.
+/// Whether a node may run a pod of a DaemonSet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
-    /// It should have a pod.
+pub enum Eligibility {
+    /// The node should have a pod.
     Run,
-    /// It gets none, but one that is there may stay.
+    /// The node gets no new pod, but an existing one may stay.
     Keep,
-    /// It must have none.
+    /// The node must have no pod.
     Avoid,
 }
 
-pub fn wish(set: &Value, node: &Value) -> Wish {
+pub fn eligibility(set: &Value, node: &Value) -> Eligibility {
     let pod = json!({"spec": spec_with_tolerations(&set["spec"]["template"])});
     let pinned = str_at(&pod, "/spec/nodeName");
     let fits = (pinned.is_empty() || pinned == object::name(node)) && node_matches_pod(&pod, node);
     if !fits || untolerated_taint(&pod, node, &["NoExecute"]).is_some() {
-        Wish::Avoid
+        Eligibility::Avoid
     } else if untolerated_taint(&pod, node, &["NoSchedule"]).is_some() {
-        Wish::Keep
+        Eligibility::Keep
     } else {
-        Wish::Run
+        Eligibility::Run
     }
 }
 
-/// Whether a change of a node can change its wishes. Heartbeats cannot.
+/// Whether a change of a node can affect its eligibility. Heartbeats cannot.
 pub fn matters(change: &Change) -> bool {
     let (Some(before), Some(after)) = (&change.before, &change.after) else { return true };
     let matters = |node: &Value| (node.pointer("/metadata/labels").cloned(), node.get("spec").cloned());
@@ -74,7 +74,7 @@ pub fn pod_for(set: &Value, revision: &Revision, node: &str) -> Value {
     pod
 }
 
-/// Daemons stay on nodes in trouble and come to nodes that take no other pods.
+/// Adds the default tolerations of daemon pods, for unhealthy and unschedulable nodes.
 fn spec_with_tolerations(template: &Value) -> Value {
     let mut spec = template.get("spec").cloned().unwrap_or_else(|| json!({}));
     let mut tolerated = vec![

@@ -49,7 +49,7 @@ fn nodes(cluster: &Cluster) -> Vec<String> {
     nodes
 }
 
-/// The kubelet of these tests binds to any node, so only the affinity tells.
+/// The target node from the pod's affinity; the fake kubelet binds pods to an arbitrary node.
 fn meant_for(pod: &Value) -> &str {
     let terms = "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution/nodeSelectorTerms";
     str_at(pod, &format!("{terms}/0/matchFields/0/values/0"))
@@ -67,7 +67,7 @@ fn run(cluster: &mut Cluster) {
             return;
         }
     }
-    panic!("the cluster does not come to rest");
+    panic!("the cluster does not converge");
 }
 
 fn bind(cluster: &Cluster) {
@@ -77,7 +77,7 @@ fn bind(cluster: &Cluster) {
 }
 
 #[test]
-fn every_node_gets_a_pod_that_tolerates_trouble() {
+fn every_node_gets_a_pod_with_default_tolerations() {
     let mut cluster = cluster(daemon());
     run(&mut cluster);
     assert_eq!(nodes(&cluster), ["n1", "n2", "n3"]);
@@ -127,7 +127,7 @@ fn new_nodes_get_pods_and_taints_and_labels_are_respected() {
     change_node(&cluster, "n1", &|node| node["spec"]["taints"] = taint("NoSchedule"));
     change_node(&cluster, "n4", &|node| node["spec"]["taints"] = taint("NoExecute"));
     run(&mut cluster);
-    assert_eq!(nodes(&cluster), ["n1", "n3"], "pods stay where new ones would not come, but not against NoExecute");
+    assert_eq!(nodes(&cluster), ["n1", "n3"], "existing pods stay on NoSchedule, but not on NoExecute");
     assert_eq!(cluster.status(&DAEMON_SETS, "ds")["numberMisscheduled"], 1);
 }
 
@@ -170,7 +170,7 @@ fn with_a_surge_new_pods_come_first() {
 }
 
 #[test]
-fn a_failed_pod_is_replaced_with_a_note() {
+fn a_failed_pod_is_replaced_with_an_event() {
     let mut cluster = cluster(daemon());
     run(&mut cluster);
     let pod = cluster.names(&PODS)[0].clone();
@@ -182,7 +182,7 @@ fn a_failed_pod_is_replaced_with_a_note() {
 }
 
 #[test]
-fn pods_that_were_never_bound_go_with_their_node() {
+fn unbound_pods_are_deleted_with_their_node() {
     let mut cluster = cluster(daemon());
     cluster.settle();
     Store::delete(&cluster.store, &NODES, "", "n2", |_| Ok(())).unwrap();

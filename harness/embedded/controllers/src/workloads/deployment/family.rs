@@ -26,7 +26,7 @@ const NOT_INHERITED: [&str; 6] = [
 /// Characters of revision history that are kept.
 const HISTORY_LIMIT: usize = 2000;
 
-/// A ReplicaSet as it was found and as it is to be.
+/// A ReplicaSet's observed and desired state.
 pub struct Member {
     seen: Object,
     pub set: Value,
@@ -54,7 +54,7 @@ impl Member {
     }
 }
 
-/// One of the sets; old ones are counted in the order of their creation.
+/// Identifies one of the sets; old ones are indexed in order of creation.
 #[derive(Clone, Copy)]
 pub enum Which {
     New,
@@ -67,7 +67,7 @@ pub struct Family<'a> {
     /// In the order of their creation.
     pub old: Vec<Member>,
     creation: Option<Action>,
-    /// The revision to note on the Deployment.
+    /// The revision to record on the Deployment.
     revision: Option<i64>,
     events: Vec<Action>,
     deletions: Vec<Action>,
@@ -147,13 +147,13 @@ impl<'a> Family<'a> {
         }));
     }
 
-    /// The name that the new set would get. Somebody else's set of that name is a collision.
+    /// The name that the new set would get. An unrelated set of that name is a hash collision.
     pub fn name_of_new(&self) -> String {
         let collisions = int_at(self.deployment, "/status/collisionCount").unwrap_or(0);
         format!("{}-{}", object::name(self.deployment), hash::of(&self.deployment["spec"]["template"], collisions))
     }
 
-    /// Counts a collision, so that the next look finds another name.
+    /// Counts a collision, so that the next reconcile computes another name.
     pub fn count_collision(&mut self) {
         let mut status = self.deployment["status"].clone();
         let collisions = int_at(self.deployment, "/status/collisionCount").unwrap_or(0);
@@ -181,7 +181,7 @@ impl<'a> Family<'a> {
         true
     }
 
-    /// Notes that a set has the right size for the Deployment as it is now.
+    /// Records that a set is sized for the Deployment's current replicas.
     pub fn note_size(&mut self, which: Which) {
         let deployment = self.deployment;
         if let Some(member) = self.member_mut(which) {
@@ -238,7 +238,8 @@ impl<'a> Family<'a> {
     }
 }
 
-/// Notes what the set was sized for, to tell later that the Deployment was resized, and in what proportion.
+/// Records the replicas that the set was sized for, to detect later that the Deployment was scaled, and in what
+/// proportion.
 fn annotate_sizes(set: &mut Value, deployment: &Value) {
     let wanted = replicas(deployment);
     object::set_annotation(set, DESIRED_REPLICAS, &wanted.to_string());

@@ -1,4 +1,4 @@
-//! Deployments: one ReplicaSet per template, and an orderly way from one to the next.
+//! Deployments: one ReplicaSet per template, and roll-outs from one to the next.
 //!
 //! - [`family`]: the ReplicaSets of a Deployment, their revisions and annotations
 //! - [`strategy`]: sizes of the ReplicaSets during roll-outs
@@ -77,7 +77,7 @@ impl Controller for Deployments {
     }
 }
 
-/// The Deployment that recreates its pods and waits for this one to end.
+/// The Deployment with the `Recreate` strategy that waits for this pod to terminate.
 fn recreated_without(view: &View, change: &Change) -> Option<ObjectKey> {
     let pod = change.object();
     if change.after.is_some() && !object::pod_is_terminal(pod) {
@@ -101,7 +101,8 @@ fn counted(set: &Value, counter: &str) -> i64 {
     set.get("status").and_then(|s| s.get(counter)).and_then(Value::as_i64).unwrap_or(0)
 }
 
-/// How many pods a roll-out may have too many and too few. Both zero would stand still, so then one may be missing.
+/// The resolved `maxSurge` and `maxUnavailable`. If both are zero, `maxUnavailable` is 1 so that the roll-out can
+/// progress.
 fn fence_posts(deployment: &Value) -> (i64, i64) {
     if !is_rolling(deployment) {
         return (0, 0);
@@ -123,7 +124,7 @@ fn max_unavailable(deployment: &Value) -> i64 {
     if replicas(deployment) == 0 { 0 } else { fence_posts(deployment).1.min(replicas(deployment)) }
 }
 
-/// Nothing is left to do: every pod is new, and available.
+/// Whether the roll-out is complete: every pod is updated and available.
 fn is_complete(deployment: &Object, status: &Value) -> bool {
     let wanted = replicas(deployment);
     let counter = |name: &str| status.get(name).and_then(Value::as_i64).unwrap_or(0);

@@ -52,7 +52,7 @@ fn counters(family: &Family<'_>) -> Value {
         "unavailableReplicas": (wanted - sum("availableReplicas")).max(0),
     });
     drop_zeros(&mut status);
-    // Known unless a set has been looked at without saying; one that nobody looked at yet has no pods.
+    // Known unless an observed set does not report it; a set that was not observed yet has no pods.
     let known = |member: &Member| {
         let status = member.set.get("status");
         status.is_none_or(|s| s.get("observedGeneration").is_none() || s.get("terminatingReplicas").is_some())
@@ -110,7 +110,7 @@ fn judge_progress(family: &Family<'_>, status: &Value, outcome: &Outcome, condit
     }
 }
 
-/// A set that was just made, or could not be, or was there already when the Deployment came.
+/// Sets `Progressing` for a new set that was just created, could not be created, or existed before the Deployment.
 fn note_new_set(family: &Family<'_>, outcome: &Outcome, conditions: &mut Conditions) {
     let failed = |failure: &&Failure| failure.verb == Verb::Create && failure.resource == REPLICA_SETS;
     if let Some(failure) = outcome.failure.as_ref().filter(failed) {
@@ -153,7 +153,7 @@ fn deadline(deployment: &Value, conditions: &Conditions) -> Option<DateTime<Utc>
     Some(timestamp::later(last, progress_deadline(deployment)?))
 }
 
-/// How long until a roll-out that does not move is late.
+/// The time until a stalled roll-out exceeds its progress deadline.
 fn deadline_in(family: &Family<'_>, status: &Value, conditions: &Conditions) -> Option<Duration> {
     let deployment = family.deployment;
     let done = is_complete(deployment, status) || conditions.reason(PROGRESSING) == TIMED_OUT;
@@ -164,7 +164,7 @@ fn deadline_in(family: &Family<'_>, status: &Value, conditions: &Conditions) -> 
     Some((late - conditions.now).to_std().unwrap_or(Duration::from_secs(1)))
 }
 
-/// Hands on why a ReplicaSet cannot make or remove pods, the new one's reasons first.
+/// Propagates the `ReplicaFailure` condition of a ReplicaSet, preferring that of the new one.
 fn note_failures(family: &Family<'_>, conditions: &mut Conditions) {
     let failing = family.new.iter().chain(&family.old).find_map(|m| object::condition(&m.set, REPLICA_FAILURE));
     match failing {
@@ -199,7 +199,7 @@ impl Conditions {
         }
     }
 
-    /// Sets a condition and its `lastUpdateTime`, even if it says nothing new.
+    /// Sets a condition and its `lastUpdateTime`, even if it is otherwise unchanged.
     fn refresh(&mut self, kind: &str, status: &str, reason: &str, message: &str) {
         let now = timestamp::format(self.now);
         let old = self.get(kind).filter(|c| str_at(c, "/status") == status);

@@ -18,7 +18,7 @@ pub fn roll(view: &View, family: &mut Family<'_>) {
     }
 }
 
-/// The old pods must be gone before the new ones come.
+/// The `Recreate` strategy: the old pods must be gone before new ones are created.
 pub fn recreate(view: &View, family: &mut Family<'_>) {
     let mut shrunk = false;
     for index in 0..family.old.len() {
@@ -55,8 +55,8 @@ fn new_size(family: &Family<'_>) -> i64 {
     present + room.min(wanted - present)
 }
 
-/// Takes pods from the old sets: those that are not available first, since nobody misses them, then as many as the
-/// available ones allow. False if nothing can go.
+/// Scales down the old sets: unavailable pods first, which does not reduce availability, then as many as
+/// `maxUnavailable` allows. Returns false if no pod can be removed.
 fn shrink_old(family: &mut Family<'_>) -> bool {
     let needed = replicas(family.deployment) - max_unavailable(family.deployment);
     let total: i64 = family.all().map(Member::replicas).sum();

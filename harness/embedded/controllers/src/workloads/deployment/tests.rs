@@ -243,7 +243,7 @@ fn annotations_are_handed_down_except_kubectls() {
 }
 
 #[test]
-fn an_empty_deployment_is_complete_before_its_set_is_looked_at() {
+fn an_empty_deployment_is_complete_before_its_set_is_reconciled() {
     let mut cluster = Cluster::new(vec![Box::new(Deployments)]);
     cluster.create(&DEPLOYMENTS, web(0));
     cluster.settle();

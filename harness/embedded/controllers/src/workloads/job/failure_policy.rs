@@ -1,4 +1,4 @@
-//! `podFailurePolicy`: what the way a pod failed means for its Job.
+//! `podFailurePolicy`: the effect of a pod's failure on its Job.
 
 use embedded_apimachinery::object::{self, list_at, str_at};
 use serde_json::Value;

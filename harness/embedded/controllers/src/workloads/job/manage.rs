@@ -1,4 +1,4 @@
-//! Pods that a Job makes and removes while it is not over.
+//! Creates and deletes the pods of an unfinished Job.
 
 use std::collections::HashSet;
 
@@ -12,7 +12,7 @@ use super::{INDEX, TRACKING, index_of, is_indexed, is_suspended, released, repla
 use crate::runtime::{Action, Plan};
 use crate::workloads::pods;
 
-/// Pods made or removed in one look.
+/// The maximum number of pods created or deleted per reconcile.
 const BURST: usize = 64;
 /// Wait after the first failure; doubles with each, up to the longest.
 const FIRST_WAIT: TimeDelta = TimeDelta::seconds(10);
@@ -51,7 +51,7 @@ fn wanted(job: &Value, tally: &Tally) -> usize {
             let given_up = i64::try_from(tally.failed_indexes.len()).unwrap_or(0);
             parallelism.min(completions - tally.succeeded - given_up)
         }
-        // One success is enough: nobody else starts.
+        // One success is enough: no further pods start.
         None if tally.succeeded > 0 => return tally.active.len().min(usize::try_from(parallelism).unwrap_or(0)),
         None => parallelism,
     };
@@ -123,14 +123,14 @@ fn indexed_pod(job: &Value, tally: &Tally, index: i64) -> Value {
     pod["spec"]["hostname"] = name.into();
     for containers in ["initContainers", "containers"] {
         if let Some(Value::Array(containers)) = pod["spec"].get_mut(containers) {
-            containers.iter_mut().for_each(tell_index);
+            containers.iter_mut().for_each(add_index_variable);
         }
     }
     pod
 }
 
 /// Puts the index into the environment of a container, unless the template did.
-fn tell_index(container: &mut Value) {
+fn add_index_variable(container: &mut Value) {
     const VARIABLE: &str = "JOB_COMPLETION_INDEX";
     let mut env = list_at(container, "/env").to_vec();
     if env.iter().any(|variable| str_at(variable, "/name") == VARIABLE) {

@@ -1,15 +1,15 @@
-//! Jobs: pods that run to their end, counted exactly once.
+//! Jobs: pods that run to completion, counted exactly once.
 //!
-//! - [`tally`]: what the pods of a Job amount to
+//! - [`tally`]: the pod counts of a Job
 //! - [`indexes`]: sets of completion indexes, as statuses write them
-//! - [`verdict`]: whether and why a Job is over
-//! - [`failure_policy`]: what the way a pod failed means for its Job
-//! - [`manage`]: pods to make and to remove
+//! - [`verdict`]: whether and why a Job is finished
+//! - [`failure_policy`]: the effect of a pod's failure on its Job
+//! - [`manage`]: pods to create and to delete
 //! - [`status`]: counters and conditions, and the release of counted pods
-//! - [`ttl`]: removal of Jobs some time after their end
+//! - [`ttl`]: deletion of Jobs some time after they finish
 //!
-//! A finalizer holds every pod until its end is counted. Counting has three steps that can be interrupted anywhere: the
-//! pods' uids go into `status.uncountedTerminatedPods`, their finalizers go, the counters take them over.
+//! A finalizer holds every pod until it is counted. Counting has three steps that can be interrupted anywhere: the
+//! pods' uids are added to `status.uncountedTerminatedPods`, their finalizers are removed, the counters are updated.
 //! The rules are those of k8s.io/kubernetes/pkg/controller/job.
 
 mod failure_policy;
@@ -44,8 +44,8 @@ const JOB_NAME: &str = "batch.kubernetes.io/job-name";
 
 #[derive(Default)]
 pub struct Jobs {
-    /// Why Jobs are over whose pods are being removed for it, with the uid of the Job. Once the pods are gone nothing
-    /// else tells, so it is kept until the Job is over: the status that says so may meet a conflict.
+    /// The uid and verdict of Jobs whose pods are being deleted because of that verdict. It cannot be recomputed once
+    /// the pods are gone, and the status write may conflict, so it is kept until the Job is finished.
     decided: HashMap<ObjectKey, (String, Verdict)>,
 }
 
@@ -70,7 +70,7 @@ impl Controller for Jobs {
             return vec![change.key()];
         }
         let mut keys = pods::keys_of_owners(view, change, &JOBS, "Job");
-        // Nobody counts a pod whose Job let go of it: its name brings it to `strays`.
+        // No Job counts a released pod: its job-name label leads it to `strays`.
         if let Some(pod) = change.after.as_deref().filter(|pod| object::has_finalizer(pod, TRACKING))
             && let Some(job) = object::label(pod, JOB_NAME)
         {
@@ -85,7 +85,7 @@ impl Controller for Jobs {
         if !strays.is_empty() {
             return Plan::of(strays);
         }
-        let Some(job) = job.filter(|job| is_ours(job) && !is_finished(job) && !object::is_deleting(job)) else {
+        let Some(job) = job.filter(|job| is_managed_here(job) && !is_finished(job) && !object::is_deleting(job)) else {
             self.decided.remove(key);
             return Plan::default();
         };
@@ -104,7 +104,7 @@ impl Controller for Jobs {
     }
 
     fn settle(&mut self, view: &View, key: &ObjectKey, now: DateTime<Utc>, _outcome: &Outcome) -> Plan {
-        let Some(job) = view.get(&JOBS, key).filter(|job| is_ours(job)) else { return Plan::default() };
+        let Some(job) = view.get(&JOBS, key).filter(|job| is_managed_here(job)) else { return Plan::default() };
         let owned = claim(view, job, &PODS, |_| true).owned;
         if is_finished(job) {
             return Plan::of(owned.iter().filter_map(|pod| released(pod)).collect());
@@ -120,7 +120,7 @@ impl Controller for Jobs {
     }
 }
 
-/// Lets go of pods that no Job of this name will ever count.
+/// Removes the tracking finalizer from pods that no Job of this name will ever count.
 fn strays(view: &View, key: &ObjectKey, job: Option<&Object>) -> Vec<Action> {
     let counted = |pod: &Value| match object::controller_ref(pod) {
         Some(owner) => job.is_some_and(|job| str_at(owner, "/uid") == object::uid(job)),
@@ -151,7 +151,7 @@ pub fn is_finished(job: &Value) -> bool {
     finish(job).is_some()
 }
 
-/// The condition that ended a Job.
+/// The terminal condition of a Job: `Complete` or `Failed`.
 pub fn finish(job: &Value) -> Option<&Value> {
     ["Complete", "Failed"]
         .into_iter()
@@ -160,7 +160,7 @@ pub fn finish(job: &Value) -> Option<&Value> {
 }
 
 /// Whether no other controller claims the Job in `spec.managedBy`.
-fn is_ours(job: &Value) -> bool {
+fn is_managed_here(job: &Value) -> bool {
     matches!(str_at(job, "/spec/managedBy"), "" | "kubernetes.io/job-controller")
 }
 
@@ -172,7 +172,7 @@ fn is_indexed(job: &Value) -> bool {
     str_at(job, "/spec/completionMode") == "Indexed"
 }
 
-/// Whether only pods that have really failed are replaced and counted, not those that are going away.
+/// Whether only failed pods are replaced and counted, not terminating ones.
 fn replaces_only_failed(job: &Value) -> bool {
     str_at(job, "/spec/podReplacementPolicy") == "Failed" || job.pointer("/spec/podFailurePolicy").is_some()
 }
@@ -182,7 +182,7 @@ fn index_of(pod: &Value) -> Option<i64> {
     object::annotation(pod, INDEX)?.parse().ok()
 }
 
-/// When `activeDeadlineSeconds` end.
+/// When `activeDeadlineSeconds` expires.
 fn deadline(job: &Value) -> Option<DateTime<Utc>> {
     let seconds = int_at(job, "/spec/activeDeadlineSeconds").filter(|_| !is_suspended(job))?;
     Some(timestamp::later(timestamp::parse(str_at(job, "/status/startTime"))?, seconds))

@@ -14,14 +14,14 @@ use super::{TRACKING, is_indexed, is_suspended, released};
 use crate::runtime::{Action, Plan};
 use crate::workloads::status::{drop_zeros, set_status};
 
-/// Counts what has ended and says how the Job stands.
+/// Counts terminated pods and writes the Job's status.
 pub fn settle(job: &Object, tally: &Tally, verdict: Option<Verdict>, now: DateTime<Utc>) -> Plan {
     let mut ledger = Ledger::of(job, tally, verdict.as_ref());
-    let mut story = Story::of(job, now);
+    let mut lifecycle = Lifecycle::of(job, now);
     let over = tally.active.is_empty() && tally.terminating == 0 && ledger.is_balanced();
     match &verdict {
-        Some(verdict) => story.conclude(job, verdict, over),
-        None => story.follow_suspension(job),
+        Some(verdict) => lifecycle.conclude(job, verdict, over),
+        None => lifecycle.follow_suspension(job),
     }
     let mut actions = Vec::new();
     if !ledger.to_note.is_empty() {
@@ -29,22 +29,22 @@ pub fn settle(job: &Object, tally: &Tally, verdict: Option<Verdict>, now: DateTi
     }
     actions.append(&mut ledger.to_release);
     let mut status = ledger.counters(job, tally);
-    let conditions = story.conditions;
+    let conditions = lifecycle.conditions;
     if !conditions.is_empty() {
         status["conditions"] = conditions.into();
     }
-    for (field, time) in [("startTime", story.start), ("completionTime", story.completion)] {
+    for (field, time) in [("startTime", lifecycle.start), ("completionTime", lifecycle.completion)] {
         if let Some(time) = time {
             status[field] = time.into();
         }
     }
-    // What was noted is in the counters now, so this differs from what the first write left.
+    // The recorded uids are in the counters now, so this differs from the result of the first write.
     if actions.is_empty() {
         actions.extend(set_status(JOBS, job, status));
     } else {
         actions.push(Action::set_status(JOBS, job, status));
     }
-    actions.extend(story.events);
+    actions.extend(lifecycle.events);
     Plan::of(actions)
 }
 
@@ -71,7 +71,8 @@ impl Ledger {
         counted.extend(uncounted(job, "failed").map(|uid| ("failed", uid.to_owned())));
         counted.extend(to_note.iter().cloned());
         let known: HashSet<&str> = counted.iter().map(|(_, uid)| uid.as_str()).collect();
-        // Failures that a policy ignores are not counted but need not be held either; nor is anything once all is over.
+        // Failures that a policy ignores are released without being counted. Once the Job is over, all pods are
+        // released.
         let over = verdict.is_some() || object::is_deleting(job);
         let done = |pod: &&Object| over || known.contains(object::uid(pod)) || object::pod_is_terminal(pod);
         let held = tally.all.iter().filter(|pod| object::has_finalizer(pod, TRACKING));
@@ -84,7 +85,7 @@ impl Ledger {
         self.counted.is_empty() && self.to_release.is_empty()
     }
 
-    /// The status with the uids of pods that are about to be let go.
+    /// The status with the uids of pods that are about to be released.
     fn noted(&self, job: &Value) -> Value {
         let mut status = job.get("status").cloned().unwrap_or_else(|| json!({}));
         let mut uids = Map::new();
@@ -119,7 +120,7 @@ impl Ledger {
     }
 }
 
-/// Pods that the failure of their Job ends before they ended by themselves: they count as failed.
+/// Unfinished pods that are terminated because their Job failed: they count as failed.
 fn cut_short(job: &Value, tally: &Tally) -> Vec<Object> {
     let known = |pod: &Value| {
         let uid = object::uid(pod);
@@ -129,8 +130,8 @@ fn cut_short(job: &Value, tally: &Tally) -> Vec<Object> {
     held.filter(|pod| !known(pod)).cloned().collect()
 }
 
-/// Conditions, times and events.
-struct Story {
+/// The conditions, timestamps and events of a Job.
+struct Lifecycle {
     conditions: Vec<Value>,
     start: Option<String>,
     completion: Option<String>,
@@ -138,7 +139,7 @@ struct Story {
     now: String,
 }
 
-impl Story {
+impl Lifecycle {
     fn of(job: &Value, now: DateTime<Utc>) -> Self {
         let now = timestamp::format(now);
         let time = |field: &str| Some(str_at(job, field).to_owned()).filter(|t| !t.is_empty());
@@ -152,7 +153,7 @@ impl Story {
         }
     }
 
-    /// Notes the verdict, and the end once the last pod is gone.
+    /// Sets the verdict's interim condition, and the terminal one once the last pod is gone.
     fn conclude(&mut self, job: &Object, verdict: &Verdict, over: bool) {
         let (target, end) = verdict.conditions();
         self.set(target, "True", &verdict.reason, &verdict.message);

@@ -1,4 +1,4 @@
-//! What the pods of a Job amount to.
+//! The pod counts of a Job.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -22,10 +22,10 @@ pub struct Tally {
     pub active: Vec<Object>,
     pub ready: usize,
     pub terminating: usize,
-    /// Ended, and not noted in the status yet.
+    /// Terminated, and not recorded in the status yet.
     pub newly_succeeded: Vec<Object>,
     pub newly_failed: Vec<Object>,
-    /// All that ever succeeded: pods, or with completion indexes those.
+    /// The total number of succeeded pods, or of succeeded indexes for an indexed Job.
     pub succeeded: i64,
     pub failed: i64,
     pub succeeded_indexes: Indexes,
@@ -105,12 +105,12 @@ fn count(n: usize) -> i64 {
     i64::try_from(n).unwrap_or(i64::MAX)
 }
 
-/// Uids of pods that have ended but that the counters do not have yet.
+/// Uids of terminated pods that are not in the counters yet.
 pub fn uncounted<'a>(job: &'a Value, kind: &str) -> impl Iterator<Item = &'a str> + use<'a> {
     list_at(job, &format!("/status/uncountedTerminatedPods/{kind}")).iter().filter_map(Value::as_str)
 }
 
-/// Pods that are going away count as failed, since some never get to a final phase; unless the Job says otherwise.
+/// Terminating pods count as failed, since some never reach a terminal phase, unless the Job's policy says otherwise.
 pub fn has_failed(job: &Value, pod: &Value) -> bool {
     match str_at(pod, "/status/phase") {
         "Failed" => true,
@@ -119,7 +119,7 @@ pub fn has_failed(job: &Value, pod: &Value) -> bool {
     }
 }
 
-/// When the last container of a pod ended.
+/// When the last container of a pod exited.
 fn finished_at(pod: &Value) -> Option<DateTime<Utc>> {
     let statuses = list_at(pod, "/status/containerStatuses").iter();
     let ends = statuses.filter_map(|s| timestamp::parse(str_at(s, "/state/terminated/finishedAt")));

@@ -45,7 +45,7 @@ fn summary(cluster: &Cluster) -> (Value, Vec<String>) {
     (status, list_at(&json!({"c": conditions}), "/c").iter().map(text).collect())
 }
 
-/// What the controller would do at another time with the cluster as it is.
+/// The controller's plan for the current cluster at a later time.
 fn plan_at(cluster: &Cluster, later: TimeDelta) -> Plan {
     Jobs::default().plan(&view(cluster), &ObjectKey::new("ns", "j"), Utc::now() + later)
 }
@@ -165,7 +165,7 @@ fn restarts_inside_a_pod_count_with_on_failure() {
     cluster.modify(&PODS, &pod, "status", &|pod| {
         pod["status"]["containerStatuses"] = json!([{"name": "c", "restartCount": 1}]);
     });
-    // The pod may have ended before the end of its Job is written, and no restart counts then any more.
+    // The pod may terminate before the Job's failure is written; its restarts no longer count then.
     let (mut jobs, key) = (Jobs::default(), ObjectKey::new("ns", "j"));
     assert_eq!(jobs.plan(&view(&cluster), &key, Utc::now()).actions.len(), 1);
     let ended = cluster.list(&PODS).into_iter().map(|pod| {
@@ -176,7 +176,7 @@ fn restarts_inside_a_pod_count_with_on_failure() {
     let job = cluster.list(&JOBS).into_iter().map(|job| (JOBS, Value::clone(&job)));
     let written = jobs.settle(&View::of(job.chain(ended)), &key, Utc::now(), &Outcome::default());
     assert!(format!("{written:?}").contains("FailureTarget"), "{written:?}");
-    // That write may meet a conflict, and the pod be gone before the next try.
+    // That write may conflict, and the pod may be gone before the retry.
     let alone = View::of(cluster.list(&JOBS).into_iter().map(|job| (JOBS, Value::clone(&job))));
     let next = jobs.plan(&alone, &key, Utc::now());
     assert!(next.actions.is_empty(), "no second pod: {next:?}");
@@ -197,7 +197,7 @@ fn a_deadline_ends_a_job_and_its_pods() {
     cluster.settle();
     let (status, conditions) = summary(&cluster);
     assert_eq!(status, json!({"failed": 1, "ready": 0, "terminating": 1, "uncountedTerminatedPods": {}}));
-    assert_eq!(conditions, ["FailureTarget=True DeadlineExceeded"], "not over while the pod is still ending");
+    assert_eq!(conditions, ["FailureTarget=True DeadlineExceeded"], "not finished while the pod is terminating");
     cluster.run();
     let (_, conditions) = summary(&cluster);
     assert_eq!(conditions, ["FailureTarget=True DeadlineExceeded", "Failed=True DeadlineExceeded"]);
@@ -284,7 +284,7 @@ fn without_completions_one_success_is_enough() {
 }
 
 #[test]
-fn pods_of_a_job_that_is_gone_are_let_go() {
+fn pods_of_a_deleted_job_are_released() {
     let mut cluster = cluster(json!({}));
     cluster.delete(&JOBS, "j");
     cluster.run();
@@ -308,7 +308,7 @@ fn a_job_that_another_controller_manages_is_left_alone() {
 }
 
 #[test]
-fn finished_jobs_go_after_their_time() {
+fn finished_jobs_are_deleted_after_their_ttl() {
     let mut cluster = cluster(json!({"ttlSecondsAfterFinished": 0}));
     cluster.end(&running(&cluster)[0], "Succeeded", 0);
     cluster.run();
@@ -316,7 +316,7 @@ fn finished_jobs_go_after_their_time() {
 }
 
 #[test]
-fn absurd_periods_are_long_and_nothing_else() {
+fn huge_deadlines_and_ttls_do_not_overflow() {
     let mut cluster = cluster(json!({"activeDeadlineSeconds": i64::MAX, "ttlSecondsAfterFinished": i64::MAX}));
     cluster.end(&running(&cluster)[0], "Succeeded", 0);
     cluster.run();

@@ -1,4 +1,4 @@
-//! Removal of Jobs some time after their end: `ttlSecondsAfterFinished`.
+//! Deletion of Jobs some time after they finish: `ttlSecondsAfterFinished`.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object::{self, int_at, str_at};

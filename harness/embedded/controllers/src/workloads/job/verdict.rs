@@ -1,4 +1,4 @@
-//! Whether and why a Job is over.
+//! Whether and why a Job is finished.
 
 use chrono::{DateTime, Utc};
 use embedded_apimachinery::object::{self, int_at, list_at, str_at};
@@ -8,7 +8,7 @@ use super::indexes::Indexes;
 use super::tally::Tally;
 use super::{deadline, failure_policy, is_suspended};
 
-/// The end that a Job is heading for. It is reached when its last pod is gone.
+/// A Job's success or failure. It becomes final when the Job's last pod is gone.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Verdict {
     pub succeeds: bool,
@@ -25,13 +25,13 @@ impl Verdict {
         Some(Self { succeeds: true, reason: reason.into(), message: message.into() })
     }
 
-    /// The condition that tells it before the end, and the one that tells it at the end.
+    /// The interim and the terminal condition type for this verdict.
     pub fn conditions(&self) -> (&'static str, &'static str) {
         if self.succeeds { ("SuccessCriteriaMet", "Complete") } else { ("FailureTarget", "Failed") }
     }
 }
 
-/// A verdict once noted stands.
+/// The Job's verdict, if any. A verdict that is recorded in the status does not change.
 pub fn of(job: &Value, tally: &Tally, now: DateTime<Utc>) -> Option<Verdict> {
     noted(job)
         .or_else(|| failed_by_policy(job, tally))

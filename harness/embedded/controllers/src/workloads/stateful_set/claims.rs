@@ -1,4 +1,4 @@
-//! The volume claims of a StatefulSet's pods: made with the pods, kept or removed by policy.
+//! The volume claims of a StatefulSet's pods: created with the pods, retained or deleted by policy.
 //!
 //! `persistentVolumeClaimRetentionPolicy` works through owner references: a claim that the set (or a pod that is to be
 //! scaled away) owns is garbage when the owner is gone.
@@ -26,8 +26,8 @@ pub fn waiting_for(view: &View, change: &Change) -> Vec<ObjectKey> {
     view.list(&STATEFUL_SETS, object::namespace(claim)).filter(could_be_of).map(|set| ObjectKey::of(set)).collect()
 }
 
-/// The claims of one ordinal that are not there yet. `None` while one is there but going away, or belongs to a pod
-/// that was there before: a new pod must wait.
+/// Creates the missing claims of one ordinal. `None` while a claim is terminating or owned by a previous pod: a new pod
+/// must wait.
 pub fn missing(view: &View, set: &Object, ordinal: i64) -> Option<Vec<Action>> {
     let mut actions = Vec::new();
     for template in list_at(set, "/spec/volumeClaimTemplates") {
@@ -73,7 +73,7 @@ fn create(set: &Object, template: &Value, ordinal: i64) -> Action {
     })
 }
 
-/// Claims of a pod whose owner references do not say what the policy says.
+/// Updates the claims of a pod whose owner references do not match the policy.
 pub fn disowned(view: &View, set: &Object, pod: &Object, ordinal: i64) -> Vec<Action> {
     let policy = Policy::of(set);
     let wanted = identity::in_range(set, ordinal);

@@ -1,4 +1,4 @@
-//! Who a pod of a StatefulSet is: its name, labels, hostname and volumes follow from its ordinal.
+//! The identity of a StatefulSet's pod: its name, labels, hostname and volumes follow from its ordinal.
 
 use embedded_apimachinery::object::{self, list_at, str_at};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
-//! StatefulSets: pods with names of their own, made, removed and updated one after the other.
+//! StatefulSets: pods with stable names, created, deleted and updated in order.
 //!
 //! - [`identity`]: names, labels, hostnames and volumes of the pods
 //! - [`claims`]: the volume claims of the pods and who owns them
-//! - [`round`]: what to do next
+//! - [`round`]: the actions of one reconcile
 //! - [`status`]: counters and revisions
 //!
 //! The rules are those of k8s.io/kubernetes/pkg/controller/statefulset.

@@ -1,5 +1,5 @@
-//! What a StatefulSet does next: fill its ordinals from the lowest, remove what is too much from the highest, then
-//! update from the highest. With `OrderedReady`, nothing happens past a pod that is not ready.
+//! One reconcile of a StatefulSet: creates missing pods from the lowest ordinal, deletes surplus pods from the highest,
+//! then updates from the highest. With `OrderedReady`, it stops at a pod that is not ready.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::runtime::{Action, Report, View};
 use crate::workloads::pods;
 use crate::workloads::revisions::{Revision, label_of};
 
-/// Writes of one look at the most, so that a large set does not keep others waiting; they bring the set up again.
+/// The maximum number of writes per reconcile, so that a large set does not starve others; the writes requeue the set.
 const BURST: usize = 64;
 
 pub struct Round<'a> {
@@ -27,7 +27,7 @@ pub struct Round<'a> {
     pub now: DateTime<Utc>,
 }
 
-/// Whether to go on to what comes after.
+/// Whether to continue with the next step.
 #[derive(PartialEq)]
 enum Then {
     GoOn,
@@ -81,7 +81,7 @@ impl Round<'_> {
         then
     }
 
-    /// Looks after one ordinal that is wanted.
+    /// Reconciles one desired ordinal.
     fn tend(&self, ordinal: i64, actions: &mut Vec<Action>) -> Then {
         let Some(pod) = self.pod_at(ordinal) else {
             let Some(claims) = claims::missing(self.view, self.set, ordinal) else { return Then::Stop };
@@ -132,7 +132,7 @@ impl Round<'_> {
         Then::GoOn
     }
 
-    /// Whether every pod before this one is healthy, so that it alone holds everything up and may go.
+    /// Whether every pod before this one is healthy, so that it alone blocks progress and may be deleted.
     fn is_first_unhealthy(&self, pod: &Object) -> bool {
         let healthy = |pod: &Object| is_running_and_ready(pod) && !object::is_deleting(pod);
         let wanted = self.ordinals().all(|ordinal| self.pod_at(ordinal).is_some_and(healthy));
@@ -151,7 +151,7 @@ impl Round<'_> {
             if unavailable >= most {
                 return;
             }
-            // With `Parallel` it is being created in this same round.
+            // With `Parallel` it is being created in this same reconcile.
             let Some(pod) = self.pod_at(ordinal) else {
                 unavailable += 1;
                 continue;

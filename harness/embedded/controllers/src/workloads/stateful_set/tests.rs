@@ -115,7 +115,7 @@ fn scaling_down_goes_from_the_highest_and_waits_for_unready_pods() {
     cluster.ready("web-0", false);
     set_spec(&cluster, "/replicas", 1.into());
     cluster.settle();
-    assert_eq!(cluster.names(&PODS).len(), 3, "nothing goes while web-0 is unready");
+    assert_eq!(cluster.names(&PODS).len(), 3, "no pod is deleted while web-0 is unready");
     assert!(cluster.list(&PODS).iter().all(|pod| !object::is_deleting(pod)));
     cluster.ready("web-0", true);
     cluster.settle();
@@ -132,7 +132,7 @@ fn scaling_down_goes_from_the_highest_and_waits_for_unready_pods() {
 }
 
 #[test]
-fn parallel_sets_wait_for_nobody() {
+fn parallel_sets_do_not_wait_for_readiness() {
     let mut set = web(3);
     set["spec"]["podManagementPolicy"] = "Parallel".into();
     let mut cluster = cluster(set);

@@ -1,4 +1,4 @@
-//! Questions against a small cluster: a Service, a headless one with a named pod, an empty one, an external name.
+//! Queries against a small cluster: a Service, a headless one with a named pod, an empty one, an external name.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ fn cluster() -> Arc<Store> {
     store
 }
 
-/// `NXDOMAIN`, or the answers as "data" (with the owner where it is not the asked name).
+/// `NXDOMAIN`, or the answers as "data" (with the owner where it is not the queried name).
 fn ask(name: &str, kind: RecordType) -> Vec<String> {
     let answer = resolve(&cluster(), name, kind);
     if !answer.exists {
@@ -60,7 +60,7 @@ fn ask(name: &str, kind: RecordType) -> Vec<String> {
 }
 
 #[test]
-fn names_stand_for_what_the_specification_says() {
+fn names_resolve_as_specified() {
     use RecordType::{A, AAAA, CNAME, NS, PTR, SOA, SRV};
     const NONE: &[&str] = &[];
     const NXDOMAIN: &[&str] = &["NXDOMAIN"];
@@ -111,7 +111,7 @@ fn names_stand_for_what_the_specification_says() {
 }
 
 #[test]
-fn services_of_ports_come_with_the_addresses_they_point_to() {
+fn srv_answers_include_the_addresses_of_their_targets() {
     let answer = resolve(&cluster(), "_client._tcp.peers.ns.svc.cluster.local", RecordType::SRV);
     let expected = [
         ("10-244-2-2.peers.ns.svc.cluster.local", Ipv4Addr::new(10, 244, 2, 2)),

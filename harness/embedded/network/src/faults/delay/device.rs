@@ -13,10 +13,10 @@ use crate::netlink::RouteSocket;
 
 const CONTROL: &str = "/dev/net/tun";
 
-/// Marks, and with them routing tables, of detours; the kernel's own tables have lower numbers.
+/// The first packet mark and routing table number for detours; the kernel's own tables have lower numbers.
 const FIRST_MARK: u32 = 0x4400_0000;
 
-/// The kernel's end of it vanishes when this is dropped.
+/// A TUN device. The kernel removes its interface when this is dropped.
 pub struct Device(File);
 
 nix::ioctl_write_ptr_bad!(attach, libc::TUNSETIFF, libc::ifreq);
@@ -30,9 +30,9 @@ pub fn mark(number: u16) -> u32 {
 }
 
 impl Device {
-    /// Makes the interface in the namespace of the calling thread, and routes to it what has its mark.
+    /// Creates the interface in the namespace of the calling thread, and routes packets with its mark to it.
     pub fn make(number: u16) -> Result<Self> {
-        let doing = || format!("make an interface for delayed packets ({CONTROL})");
+        let doing = || format!("create an interface for delayed packets ({CONTROL})");
         let file = OpenOptions::new().read(true).write(true).custom_flags(libc::O_NONBLOCK).open(CONTROL);
         let file = file.doing(doing)?;
         let name = name(number);
@@ -52,7 +52,7 @@ impl Device {
         Ok(Self(file))
     }
 
-    /// One whole packet.
+    /// Reads one whole packet.
     pub fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         (&self.0).read(buffer)
     }
@@ -74,7 +74,7 @@ fn attach_to(control: &File, request: &libc::ifreq) -> nix::Result<i32> {
     unsafe { attach(control.as_raw_fd(), request) }
 }
 
-/// Ends the routing of marked packets in the namespace of the calling thread. The other route goes with the interface.
+/// Removes the rule for marked packets in the namespace of the calling thread. The route is removed with the interface.
 pub fn unroute(number: u16) -> Result<()> {
     RouteSocket::open()?.unroute_marked(mark(number), mark(number))
 }

@@ -1,27 +1,27 @@
-//! Packets that wait: each until its time, in the order of their conversation.
+//! The delay queue: holds each packet until it is due, and keeps the order within each flow.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use super::Wait;
 
-/// More packets than this are not held: a queue of a real network is not endless either.
+/// The maximum number of held packets; the queues of real networks are bounded too.
 const LIMIT: usize = 50_000;
 
-/// When more conversations than this are remembered, those with nothing on its way are forgotten.
-const CONVERSATIONS: usize = 1024;
+/// Above this number of tracked flows, those without held packets are dropped.
+const MAX_FLOWS: usize = 1024;
 
-/// Addresses, protocol and, where it has them, ports, as they stand in the packet.
-type Conversation = [u8; 13];
+/// Addresses, protocol and ports (if any), as they appear in the packet.
+type Flow = [u8; 13];
 
 /// The packets of one delay.
 pub struct Held {
     wait: Wait,
-    /// By when they are due, and in the order of their coming.
+    /// Ordered by due time, then by arrival.
     packets: BTreeMap<(Instant, u64), Vec<u8>>,
     count: u64,
-    /// When the last packet of a conversation is due.
-    last: HashMap<Conversation, Instant>,
+    /// When the last packet of each flow is due.
+    last: HashMap<Flow, Instant>,
 }
 
 impl Held {
@@ -29,17 +29,17 @@ impl Held {
         Self { wait, packets: BTreeMap::new(), count: 0, last: HashMap::new() }
     }
 
-    /// Holds a packet that came `now`; false when there are too many. `chance` from 0 to 1 chooses within the jitter.
+    /// Holds a packet that arrived `now`; false when the queue is full. `chance` from 0 to 1 chooses within the jitter.
     pub fn hold(&mut self, packet: &[u8], now: Instant, chance: f64) -> bool {
         if self.packets.len() >= LIMIT {
             return false;
         }
         let own = now + between(self.wait, chance);
-        let last = self.last.entry(conversation(packet)).or_insert(own);
+        let last = self.last.entry(flow(packet)).or_insert(own);
         *last = own.max(*last);
         self.packets.insert((*last, self.count), packet.to_vec());
         self.count += 1;
-        if self.last.len() > CONVERSATIONS {
+        if self.last.len() > MAX_FLOWS {
             self.last.retain(|_, due| *due > now);
         }
         true
@@ -61,8 +61,8 @@ fn between(wait: Wait, chance: f64) -> Duration {
     shortest + (wait.delay + wait.jitter).saturating_sub(shortest).mul_f64(chance)
 }
 
-fn conversation(packet: &[u8]) -> Conversation {
-    let mut all = Conversation::default();
+fn flow(packet: &[u8]) -> Flow {
+    let mut all = Flow::default();
     let header = usize::from(packet.first().map_or(0, |first| first & 0x0f)) * 4;
     let parts = [packet.get(12..20), packet.get(9..10), packet.get(header..header + 4)];
     let mut at = 0;
@@ -81,7 +81,7 @@ mod tests {
 
     const MS: Duration = Duration::from_millis(1);
 
-    /// A UDP packet of the conversation of a port.
+    /// A UDP packet of the flow with this port.
     fn packet(port: u8, word: u8) -> Vec<u8> {
         let mut packet = vec![0; 29];
         (packet[0], packet[9], packet[23], packet[28]) = (0x45, 17, port, word);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn jitter_goes_both_ways_and_never_below_nothing() {
+    fn jitter_goes_both_ways_and_never_below_zero() {
         for (delay, jitter, chance, expected) in
             [(100, 20, 0.0, 80), (100, 20, 0.5, 100), (100, 20, 1.0, 120), (10, 20, 0.0, 0), (10, 20, 1.0, 30)]
         {
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn no_packet_overtakes_one_of_its_own_conversation() {
+    fn packets_of_one_flow_are_not_reordered() {
         let (mut held, now) = (Held::new(wait(100, 50)), Instant::now());
         for (port, word, chance) in [(1, 1, 1.0), (1, 2, 0.0), (2, 3, 0.0)] {
             assert!(held.hold(&packet(port, word), now, chance));
@@ -122,9 +122,9 @@ mod tests {
     }
 
     #[test]
-    fn conversations_with_nothing_on_its_way_are_forgotten() {
+    fn idle_flows_are_forgotten() {
         let (mut held, now) = (Held::new(wait(1, 0)), Instant::now());
-        for n in 0..=u16::try_from(CONVERSATIONS).unwrap() {
+        for n in 0..=u16::try_from(MAX_FLOWS).unwrap() {
             let mut packet = packet(0, 0);
             packet[20..22].copy_from_slice(&n.to_be_bytes());
             assert!(held.hold(&packet, now + MS * u32::from(n), 0.0));
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn fragments_of_headers_are_no_trouble() {
+    fn truncated_headers_are_accepted() {
         for length in 0..20 {
             assert!(Held::new(wait(1, 0)).hold(&packet(1, 1)[..length], Instant::now(), 0.0));
         }

@@ -1,13 +1,13 @@
-//! Delay: what is to be late takes a detour through this process, which holds it for a while.
+//! Delay faults: matching packets take a detour through this process, which holds them for a while.
 //!
-//! - [`held`]: what is held, and until when (pure)
+//! - [`held`]: the delay queue (pure)
 //! - `device`: the interface that packets leave the kernel by and come back through
 //!
-//! The rules of the fault mark packets where they enter the cluster's namespace, after the destinations of Services
-//! were changed; a mark routes to the device of the fault. So packets are judged on their way out, by policies and other
-//! faults, with the addresses that they always have. On their way back in they are known by the device they come from:
-//! connections are not tracked again, and nobody judges or delays them a second time. Only what passes from pod to pod
-//! can take a detour; what the namespace itself sends or receives (nodes, API server, DNS, hosts outside) does not pass.
+//! The rules of the fault mark packets where they enter the cluster's namespace, after DNAT for Services; the mark
+//! routes them to the fault's device. Policies and other faults therefore filter packets on their way out, with their
+//! usual addresses. Returning packets are recognized by their device: they are not tracked, filtered or delayed a
+//! second time. Only pod-to-pod traffic can take a detour, not traffic that the namespace itself sends or receives
+//! (nodes, API server, DNS, external hosts).
 
 mod device;
 pub mod held;
@@ -25,20 +25,20 @@ use crate::netns::NetNs;
 use device::Device;
 use held::Held;
 
-/// What the names of all devices begin with.
+/// The prefix of all device names.
 pub(crate) const PREFIX: &str = "delay";
 
-/// Longer than any packet that an interface with an ordinary limit hands over.
+/// A buffer size larger than any packet from an interface with an ordinary MTU.
 const PACKET: usize = 1 << 16;
 
-/// Packets that are taken in before it is looked again whether others are due.
+/// The number of packets to read before checking again for due ones.
 const BATCH: usize = 64;
 
 /// For how long packets are held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wait {
     pub delay: Duration,
-    /// Each packet waits up to this much more or less, but none overtakes one of its own conversation.
+    /// Each packet waits up to this much more or less, but packets of one flow are not reordered.
     pub jitter: Duration,
 }
 
@@ -57,7 +57,7 @@ struct Counts {
 }
 
 impl Detour {
-    /// `number` is one that no other detour of the namespace has, also none that was closed lately.
+    /// `number` must not belong to another detour of the namespace, including a recently closed one.
     pub async fn open(namespace: &NetNs, number: u16, wait: Wait) -> Result<Self> {
         let device = namespace.run(move || Device::make(number)).await?;
         let device = watched(device).map_err(io::Error::from).doing(|| "watch the interface of a delay")?;
@@ -66,7 +66,7 @@ impl Detour {
         Ok(Self { number, namespace: namespace.clone(), counts, closing })
     }
 
-    /// Packets with this mark take it.
+    /// The mark that routes packets into this detour.
     pub fn mark(&self) -> u32 {
         device::mark(self.number)
     }
@@ -75,12 +75,12 @@ impl Detour {
         device::name(self.number)
     }
 
-    /// Packets that were late, and those that were too many to be held.
+    /// The numbers of delayed and of dropped packets.
     pub fn counts(&self) -> (u64, u64) {
         (self.counts.delayed.load(Ordering::Relaxed), self.counts.dropped.load(Ordering::Relaxed))
     }
 
-    /// Nothing takes the detour any more. What is on it arrives when it is due.
+    /// Stops routing packets into the detour. Held packets are still delivered when they are due.
     pub async fn close(self) -> Result<()> {
         self.closing.cancel();
         let number = self.number;
@@ -105,7 +105,7 @@ async fn relay(device: AsyncFd<Device>, mut held: Held, counts: Arc<Counts>, clo
     let mut buffer = vec![0; PACKET];
     loop {
         while let Some(packet) = held.due(Instant::now()) {
-            // One that the kernel does not take back is lost, as packets are.
+            // A packet that the kernel does not accept counts as dropped.
             let count = if device.get_ref().write(&packet).is_ok() { &counts.delayed } else { &counts.dropped };
             count.fetch_add(1, Ordering::Relaxed);
         }

@@ -1,4 +1,4 @@
-//! The conditions of a pod: what its node says of it, beside what others said.
+//! The conditions of a pod: the kubelet's own, merged with those of other components.
 
 use embedded_apimachinery::{object, timestamp};
 use serde_json::{Map, Value};
@@ -36,22 +36,22 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
     };
     let gated = gates(pod, ready.clone());
     let sandbox = Verdict { holds: facts.sandbox_ready, reason: "", message: String::new() };
-    let ours = [
+    let owned = [
         ("PodReadyToStartContainers", sandbox),
         ("Initialized", initialized),
         ("Ready", gated),
         ("ContainersReady", ready),
     ];
-    // What others said comes first, but for the scheduler, as a kubelet writes it.
+    // Other components' conditions come first, except `PodScheduled`, as a kubelet writes them.
     let (mut scheduled, mut conditions): (Vec<Value>, Vec<Value>) = object::list_at(pod, "/status/conditions")
         .iter()
-        .filter(|c| ours.iter().all(|(kind, _)| c["type"] != *kind))
+        .filter(|c| owned.iter().all(|(kind, _)| c["type"] != *kind))
         .cloned()
         .partition(|c| c["type"] == "PodScheduled");
     for condition in &mut scheduled {
         condition["observedGeneration"] = object::generation(pod).into();
     }
-    conditions.extend(ours.iter().map(|(kind, verdict)| verdict.condition(pod, kind)));
+    conditions.extend(owned.iter().map(|(kind, verdict)| verdict.condition(pod, kind)));
     conditions.extend(scheduled);
     conditions.into()
 }

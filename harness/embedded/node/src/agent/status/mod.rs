@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::slot::{Role, Slot};
 
-/// What the node knows of a pod besides its containers.
+/// The kubelet's state for a pod besides its containers.
 #[derive(Clone, Debug)]
 pub struct PodFacts {
     pub host_ip: IpAddr,
@@ -24,9 +24,9 @@ pub struct PodFacts {
     pub start_time: DateTime<Utc>,
     /// Whether the network and the volumes are there.
     pub sandbox_ready: bool,
-    /// Nothing runs any more, nor will again: deletion or a deadline.
+    /// Set once no container runs or will run again: after deletion or a deadline.
     pub stopped_for_good: bool,
-    /// Whether network and volumes are gone again after the end.
+    /// Whether network and volumes were torn down after termination.
     pub settled: bool,
     /// `status.reason` and `status.message`, as in `DeadlineExceeded`.
     pub verdict: Option<(String, String)>,
@@ -46,7 +46,7 @@ impl Phase {
     }
 }
 
-/// The phase that the containers amount to.
+/// The pod's phase, derived from its containers.
 pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     let policy = object::str_at(pod, "/spec/restartPolicy");
     let of_role = |role: Role| slots.iter().filter(move |slot| slot.role == role);
@@ -90,7 +90,7 @@ fn was_initialised(slots: &[Slot]) -> bool {
 pub fn render(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Value {
     let phase = phase(pod, slots, facts);
     let shown = if phase.is_final() && !facts.settled {
-        // The end is announced when everything of the pod is gone.
+        // A terminal phase is reported only once the pod is torn down.
         if object::str_at(pod, "/status/phase") == "Pending" { Phase::Pending } else { Phase::Running }
     } else {
         phase

@@ -75,7 +75,7 @@ fn phases_follow_containers_and_restart_policy() {
 }
 
 #[test]
-fn a_deleted_pod_ends_by_how_its_containers_ended() {
+fn the_phase_of_a_deleted_pod_follows_its_exit_codes() {
     let pod = pod("Always");
     let facts = PodFacts { stopped_for_good: true, settled: true, ..facts() };
     assert_eq!(phase(&pod, &slots(&pod, Some(ended(0)), Some(ended(137))), &facts), Phase::Failed);
@@ -95,7 +95,7 @@ fn conditions_name_what_is_missing() {
 }
 
 #[test]
-fn the_end_is_announced_when_everything_is_gone() {
+fn a_terminal_phase_is_reported_after_teardown() {
     let pod = pod("Never");
     let slots = slots(&pod, Some(ended(0)), Some(ended(0)));
     let before = render(&pod, &slots, &facts());

@@ -1,8 +1,8 @@
-//! Which pods use the volumes that one node can have at a time.
+//! Tracks which pods use exclusive volumes, which attach to one node at a time.
 //!
-//! Provisioned volumes behave like disks of a network: they follow their pods from node to node, and a `ReadWriteOnce` one is
-//! on one node only. Rules and texts are those of k8s.io/kubernetes/pkg/controller/volume/attachdetach: a pod keeps its volume for as
-//! long as the API knows it, whatever became of its node.
+//! Provisioned volumes behave like network disks: they follow their pods from node to node, and a `ReadWriteOnce` one
+//! is on one node only. Rules and texts are those of k8s.io/kubernetes/pkg/controller/volume/attachdetach: a pod keeps
+//! its volume for as long as it exists in the API, whatever the state of its node.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -19,10 +19,11 @@ use super::claim::bound_volume;
 use super::host_path::HostPaths;
 use crate::agent::worker::Message;
 
-/// So long a node that is not ready keeps a volume whose pod is gone: it may still write to it (`maxWaitForUnmountDuration`).
+/// How long an unready node keeps the volume of a deleted pod, since it may still write to it
+/// (`maxWaitForUnmountDuration`).
 const UNMOUNTED_WITHIN: Duration = Duration::from_secs(360);
 
-/// Says of a node that it will not come back with what ran on it.
+/// Taint for a node that is shut down for good.
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 
 /// The attached volumes of all nodes.
@@ -42,12 +43,12 @@ struct User {
     uid: String,
     pod: String,
     node: String,
-    /// Since when the API does not know the pod any more.
+    /// When the pod was deleted from the API.
     gone: Option<Instant>,
 }
 
 impl User {
-    /// When its volume is free for other nodes. `None` as long as nobody can say.
+    /// When its volume is free for other nodes. `None` while that is unknown.
     fn free_from(&self, host: Host) -> Option<Instant> {
         match host {
             Host::Ready => None,
@@ -57,12 +58,12 @@ impl User {
     }
 }
 
-/// What to expect of a node that has volumes of pods that are gone.
+/// The state of a node, which decides when the volumes of its deleted pods are free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::agent) enum Host {
-    /// It unmounts them.
+    /// The node unmounts them.
     Ready,
-    /// Nobody knows what it does.
+    /// The node's state is unknown.
     Unready,
     /// Nothing runs there any more: it was deleted, or declared out of service.
     OutOfService,
@@ -81,26 +82,26 @@ impl Host {
     }
 }
 
-/// A volume that not every pod can have.
+/// A volume that is limited to one node or one pod.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::agent) struct Exclusive {
     volume: String,
-    /// Not even two pods of one node can.
+    /// Whether it is limited to one pod (`ReadWriteOncePod`).
     to_one_pod: bool,
 }
 
 /// Another node or pod has a volume.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::agent) struct InUse {
-    /// The text of the event about it, where that has not been told yet.
+    /// The message of the event to record, unless it was already reported.
     pub news: Option<String>,
-    /// When to ask again, if nothing happens before.
+    /// When to retry, if the pod is not woken before.
     pub until: Option<Instant>,
 }
 
 impl AttachedVolumes {
-    /// Attaches all of these volumes or none, so that no two pods wait for each other. A pod that has to wait is woken when that
-    /// may have changed. `host` tells what to expect of the node with this name.
+    /// Attaches all of these volumes or none, so that no two pods wait for each other. A pod that has to wait is woken
+    /// when that may have changed. `host` returns the state of the node with this name.
     pub(in crate::agent) fn attach(
         &self,
         pod: &Value,
@@ -132,7 +133,7 @@ impl AttachedVolumes {
         Ok(())
     }
 
-    /// The containers of this pod have ended, or it will never have any.
+    /// Releases the volumes of a pod whose containers have terminated or will never start.
     pub(in crate::agent) fn release(&self, pod_uid: &str) {
         let mut state = self.0.lock();
         state.waiting.remove(pod_uid);
@@ -143,7 +144,7 @@ impl AttachedVolumes {
         state.wake();
     }
 
-    /// The API does not know these pods any more, by uid. Their nodes may have their volumes still.
+    /// Marks pods as deleted from the API, by uid. Their nodes may still hold their volumes.
     pub(in crate::agent) fn note_gone(&self, is_gone: impl Fn(&str) -> bool) {
         let mut state = self.0.lock();
         let mut is_news = false;
@@ -156,7 +157,7 @@ impl AttachedVolumes {
         }
     }
 
-    /// A node may have lost its volumes.
+    /// Wakes waiting pods, because a node may have lost its volumes.
     pub(in crate::agent) fn look_again(&self) {
         self.0.lock().wake();
     }
@@ -165,13 +166,13 @@ impl AttachedVolumes {
 impl State {
     fn wake(&self) {
         for waiting in self.waiting.values() {
-            // One whose node has lost its power hears nothing, and asks again when it is back.
+            // A pod on a powered-off node gets no message, and retries when the node is back.
             let _ = waiting.send(Message::Sources);
         }
     }
 }
 
-/// Those who keep a volume from `user`.
+/// The users that block `user` from attaching a volume.
 fn rivals<'a>(
     users: &'a [User],
     user: &User,
@@ -186,7 +187,7 @@ fn rivals<'a>(
     users.iter().filter(keeps).collect()
 }
 
-/// The text of the event about a volume that these have.
+/// The message of the Multi-Attach event for a volume that these users hold.
 fn in_use(volume: &str, users: &[&User]) -> String {
     let pods: Vec<&str> = users.iter().filter(|user| user.gone.is_none()).map(|user| user.pod.as_str()).collect();
     let why = match pods.as_slice() {
@@ -196,7 +197,7 @@ fn in_use(volume: &str, users: &[&User]) -> String {
     format!("Multi-Attach error for volume \"{volume}\" {why}")
 }
 
-/// The volumes of a pod that not every pod can have. Directories of nodes are no disks of a network: each node has its own.
+/// The exclusive volumes of a pod. Node directories are not network disks: each node has its own.
 pub(in crate::agent) fn exclusive(api: &dyn Api, pod: &Value, host_paths: &HostPaths) -> Vec<Exclusive> {
     let volumes = claim_names(pod).into_iter().filter_map(|name| bound_volume(api, object::namespace(pod), &name).ok());
     let is_disk = |volume: &Object| host_paths.is_provisioned(Path::new(str_at(volume, "/spec/hostPath/path")));
@@ -232,7 +233,7 @@ mod tests {
         for (node, to_one_pod, host, is_free) in [
             ("n1", false, Host::Ready, true),
             ("n1", true, Host::Ready, false),
-            // A node that asks for itself may not be called ready yet.
+            // The requesting node itself may not be marked ready yet.
             ("n1", true, Host::Unready, false),
             ("n2", false, Host::Ready, false),
             ("n2", false, Host::Unready, false),
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn who_wants_the_volume_of_a_pod_that_is_gone_knows_when_to_ask_again() {
+    fn waiting_for_the_volume_of_a_deleted_pod_gives_a_retry_time() {
         let (attached, (wake, mut woken)) = (AttachedVolumes::default(), mpsc::unbounded_channel());
         let (now, wanted) = (Instant::now(), [volume("v")]);
         let ask = |at| attached.attach(&pod("b", "n2"), &wanted, |_| Host::Unready, at, &wake);
@@ -295,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_waits_has_nothing_and_is_woken_when_the_volume_is_free() {
+    fn a_waiting_pod_holds_no_volume_and_is_woken_on_release() {
         let (attached, (wake, mut woken)) = (AttachedVolumes::default(), mpsc::unbounded_channel());
         let (ready, now) = (|_: &str| Host::Ready, Instant::now());
         attached.attach(&pod("a", "n1"), &[volume("v")], ready, now, &wake).unwrap();
@@ -304,7 +305,7 @@ mod tests {
         let text = "Multi-Attach error for volume \"v\" Volume is already used by pod(s) a";
         assert_eq!(refused.news.as_deref(), Some(text));
         let again = attached.attach(&pod("b", "n2"), &both, ready, now, &wake);
-        assert_eq!(again, Err(InUse { news: None, until: None }), "it is told once");
+        assert_eq!(again, Err(InUse { news: None, until: None }), "the event is reported once");
         attached.attach(&pod("c", "n3"), &[volume("w")], ready, now, &wake).unwrap();
         attached.release("c");
         assert!(woken.try_recv().is_ok());
@@ -312,11 +313,11 @@ mod tests {
         assert!(woken.try_recv().is_ok());
         attached.attach(&pod("b", "n2"), &both, ready, now, &wake).unwrap();
         attached.look_again();
-        assert!(woken.try_recv().is_err(), "nobody waits any more");
+        assert!(woken.try_recv().is_err(), "no pod waits any more");
     }
 
     #[test]
-    fn access_modes_tell_who_can_have_a_volume() {
+    fn access_modes_determine_exclusivity() {
         for (modes, expected) in [
             (json!([]), None),
             (json!(["ReadWriteOnce"]), Some(false)),

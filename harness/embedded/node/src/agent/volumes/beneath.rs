@@ -11,7 +11,7 @@ use nix::errno::Errno;
 use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
 use nix::sys::stat::{Mode, fchmod, mkdirat};
 
-/// How often a path is resolved that somebody renames meanwhile, which the kernel notices.
+/// How often to try resolving a path while the kernel detects concurrent renames.
 const ATTEMPTS: u32 = 100;
 
 /// Where links in a path may lead.
@@ -40,12 +40,12 @@ pub fn directory(path: &Path) -> io::Result<OwnedFd> {
     Ok(nix::fcntl::open(path, OFlag::O_PATH | OFlag::O_DIRECTORY | OFlag::O_CLOEXEC, Mode::empty())?)
 }
 
-/// Finds what is at `path` below `directory`, to be mounted or looked at.
+/// Opens `path` below `directory`, to be mounted or inspected.
 pub fn find(directory: &OwnedFd, path: &Path, links: Links) -> io::Result<OwnedFd> {
     Ok(open(directory, path, links, OpenHow::new().flags(OFlag::O_PATH | OFlag::O_CLOEXEC))?)
 }
 
-/// The same; directories that are missing are made, with these permissions.
+/// As [`find`], but creates missing directories with these permissions.
 pub fn find_or_make(directory: &OwnedFd, path: &Path, links: Links, mode: Mode) -> io::Result<OwnedFd> {
     let mut found = directory.try_clone()?;
     let mut prefix = PathBuf::new();
@@ -68,12 +68,12 @@ fn make(parent: &OwnedFd, name: &Path, mode: Mode) -> io::Result<OwnedFd> {
     mkdirat(parent, name, mode)?;
     let flags = OFlag::O_RDONLY | OFlag::O_DIRECTORY | OFlag::O_CLOEXEC;
     let made = open(parent, name, Links::Refused, OpenHow::new().flags(flags))?;
-    // The process may create files with fewer permissions than it asks for.
+    // The umask may have removed permissions.
     fchmod(&made, mode)?;
     Ok(made)
 }
 
-/// Makes an empty file in a directory that must exist.
+/// Creates an empty file in a directory that must exist.
 pub fn make_file(directory: &OwnedFd, path: &Path, links: Links) -> io::Result<OwnedFd> {
     let name = path.file_name().ok_or(io::ErrorKind::IsADirectory)?;
     let parent = find(directory, path.parent().unwrap_or(Path::new("")), links)?;
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_made_with_the_permissions_asked_for() {
+    fn missing_directories_are_created_with_the_given_mode() {
         let dir = tempfile::tempdir().unwrap();
         let root = directory(dir.path()).unwrap();
         find_or_make(&root, Path::new("a/./b"), Links::Beneath, MODE).unwrap();

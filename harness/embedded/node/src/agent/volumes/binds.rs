@@ -1,7 +1,8 @@
 //! Files of volumes at paths that no pod can change.
 //!
 //! A container runtime takes paths, and a path through a volume may lead elsewhere by the time that the runtime follows
-//! it. So what was found there is mounted at a path of ours first. These mounts are in the cluster's own mount namespace.
+//! it. So the resolved file is first bind-mounted at a path that only the kubelet controls. These mounts are in the
+//! cluster's own mount namespace.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -18,12 +19,12 @@ pub struct Binds {
 }
 
 impl Binds {
-    /// `directory` must hold nothing else. It is made when it is needed.
+    /// `directory` must hold nothing else. It is created when it is needed.
     pub fn new(directory: PathBuf) -> Self {
         Self { directory }
     }
 
-    /// Mounts a file or directory; replaces what was mounted under the same name, which containers keep that have it.
+    /// Mounts a file or directory. Replaces a mount of the same name; containers that use the old one keep it.
     pub fn bind(&self, name: &str, source: &OwnedFd) -> io::Result<PathBuf> {
         let target = self.directory.join(name);
         release(&target)?;
@@ -40,19 +41,19 @@ impl Binds {
         Ok(target)
     }
 
-    /// Goes on through errors, and returns them.
+    /// Removes all mounts. Continues after errors and returns them.
     pub fn release_all(&self) -> Vec<io::Error> {
         let entries = fs::read_dir(&self.directory).into_iter().flatten().flatten();
         let errors = entries.filter_map(|entry| release(&entry.path()).err()).collect();
-        // What is left in them is told above, or is another pod's.
+        // Leftovers are either reported above or belong to another pod.
         let _ = fs::remove_dir(&self.directory);
         let _ = self.directory.parent().map(fs::remove_dir);
         errors
     }
 }
 
-/// Removes a mount and the empty file or directory below it. Nothing here removes a tree: should the mount still stand,
-/// that would be somebody's data.
+/// Removes a mount and the empty file or directory below it. Never removes recursively: if the mount were still in
+/// place, that would delete a volume's data.
 fn release(target: &Path) -> io::Result<()> {
     match umount2(target, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW) {
         // Nothing is mounted there.

@@ -5,8 +5,8 @@ use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUM
 use embedded_apimachinery::{Api, ApiExt};
 use serde_json::Value;
 
-/// Whether a claim of the pod is still to be bound. Kubernetes' scheduler waits for that before it binds the pod, so a
-/// kubelet that meets such a claim has nothing to complain of.
+/// Whether a claim of the pod is still to be bound. Kubernetes' scheduler waits for that before it binds the pod, so
+/// the kubelet reports no error for such a claim.
 pub fn await_binding(api: &dyn Api, pod: &Value) -> bool {
     let claims =
         object::list_at(pod, "/spec/volumes").iter().map(|v| object::str_at(v, "/persistentVolumeClaim/claimName"));

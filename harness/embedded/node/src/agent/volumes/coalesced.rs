@@ -1,16 +1,16 @@
-//! Work that is done once for all who ask for it at about the same time.
+//! Coalesces concurrent requests for the same work into one run.
 
 use parking_lot::{Condvar, Mutex};
 
-/// Whoever asks while the work is being done waits for the next time, since this one may have missed what the caller wants done.
-/// All who do so share that time.
+/// A caller that arrives during a run waits for the next one, since the current run may have missed its changes. All
+/// such callers share that next run.
 #[derive(Debug, Default)]
 pub struct Coalesced {
     times: Mutex<Times>,
     changed: Condvar,
 }
 
-/// How often the work was begun and ended. It is being done while these differ.
+/// The numbers of started and finished runs. A run is in progress while they differ.
 #[derive(Debug, Default)]
 struct Times {
     begun: u64,
@@ -25,7 +25,7 @@ enum Turn {
 }
 
 impl Times {
-    /// What somebody does who wants the work to be done for this time.
+    /// The next step for a caller that needs run number `wanted` to finish.
     fn turn(&mut self, wanted: u64) -> Turn {
         if self.ended >= wanted {
             return Turn::Done;
@@ -39,7 +39,7 @@ impl Times {
 }
 
 impl Coalesced {
-    /// Returns once the work was done, by whoever, from a beginning after this call to its end.
+    /// Returns once a run that started after this call has finished, on this or another thread.
     pub fn run(&self, work: impl FnOnce()) {
         let mut times = self.times.lock();
         let wanted = times.begun + 1;
@@ -56,7 +56,7 @@ impl Coalesced {
     }
 }
 
-/// Tells those who wait when the work has ended, also by a panic: then it was not done, and one of them does it.
+/// Notifies waiters when the run ends. After a panic the run does not count, and one of them repeats it.
 struct Ending<'a>(&'a Coalesced);
 
 impl Drop for Ending<'_> {
@@ -75,10 +75,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_asks_while_work_is_under_way_shares_the_next_time() {
+    fn callers_during_a_run_share_the_next_run() {
         let mut times = Times::default();
         assert_eq!(times.turn(1), Turn::Work);
-        // Three ask now, so for the second time.
+        // Three callers arrive now and need the second run.
         let wanted = times.begun + 1;
         assert_eq!([(); 3].map(|()| times.turn(wanted)), [Turn::Wait; 3]);
         times.ended += 1;
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn work_that_panics_was_not_done_and_blocks_nobody() {
+    fn a_panicking_run_does_not_count_or_block_others() {
         let coalesced = Coalesced::default();
         let panics = || coalesced.run(|| panic!("on purpose"));
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(panics)).unwrap_err();

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::beneath::{self, Links};
 
-/// What every node has, for volumes that ask for a directory that exists.
+/// Directories that every node has, for volumes that require an existing one.
 const DIRECTORIES: [&str; 19] = [
     "dev",
     "etc/kubernetes",
@@ -40,7 +40,7 @@ const DIRECTORIES: [&str; 19] = [
 
 const NEW_DIRECTORY: Mode = Mode::from_bits_truncate(0o755);
 
-/// Where the files are that pods reach by a path of their node.
+/// The locations that `hostPath` volumes resolve to.
 #[derive(Clone, Debug)]
 pub struct HostPaths {
     /// Holds the root directory of each node. `None` where that is the machine's.
@@ -55,7 +55,7 @@ impl HostPaths {
         Self { disks: None, provisioned }
     }
 
-    /// Makes a root directory for each node below `disks`.
+    /// Creates a root directory for each node below `disks`.
     pub fn of_nodes<'a>(
         disks: PathBuf,
         nodes: impl IntoIterator<Item = &'a str>,
@@ -79,8 +79,8 @@ impl HostPaths {
         path.parent() == Some(self.provisioned.as_path()) && path.file_name().is_some()
     }
 
-    /// Finds what a `hostPath` names on a node, and makes it where its type says so. A directory is made without a type
-    /// too, as containerd does it.
+    /// Opens a `hostPath` on a node, and creates it if its type says so. Without a type a directory is created too, as
+    /// containerd does.
     pub fn open(&self, node: &str, spec: &Value) -> Result<OwnedFd, String> {
         let root = self.disks.as_ref().map_or_else(|| "/".into(), |disks| disks.join(node));
         open(&root, spec)
@@ -109,7 +109,7 @@ fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {
         "BlockDevice" => (SFlag::S_IFBLK, "block device"),
         _ => return found.map_err(failed),
     };
-    // k8s.io/kubernetes/pkg/volume/hostpath: what is not there is of no type.
+    // k8s.io/kubernetes/pkg/volume/hostpath: a missing path fails the type check.
     let mismatch = || format!("hostPath type check failed: {path} is not a {noun}");
     let found = match found {
         Err(error) if error.kind() == ErrorKind::NotFound => return Err(mismatch()),
@@ -155,7 +155,7 @@ mod tests {
         for path in ["/var/log", "/var/lib/kubelet/pods"] {
             assert!(paths.open("b", &json!({"path": path, "type": "Directory"})).is_ok(), "{path}");
         }
-        // A pod that has its node's disk cannot lead another one out of it.
+        // A symlink that one pod puts on the node's disk cannot lead another pod outside it.
         std::os::unix::fs::symlink("/../../../etc", dir.path().join("a/data/etc")).unwrap();
         assert!(paths.open("a", &json!({"path": "/data/etc/passwd", "type": "File"})).is_err());
     }

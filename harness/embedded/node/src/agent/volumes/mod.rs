@@ -2,10 +2,10 @@
 //!
 //! - [`payload`], `write`: files of ConfigMap, Secret, downward API and projected volumes
 //! - `claim`, [`host_path`]: persistent volumes and files of the node
-//! - [`attached`]: which pods use the volumes that one node can have at a time
-//! - `beneath`, [`binds`]: paths that pods can change, taken without being led astray
+//! - [`attached`]: which pods use the volumes that attach to one node at a time
+//! - `beneath`, [`binds`]: safe resolution of paths that pods can change
 //! - `ownership`: `fsGroup`
-//! - [`synced`]: what persistent volumes keep when their node loses its power; `coalesced`: copies that are made for several who sync;
+//! - [`synced`]: what persistent volumes keep when their node loses power; `coalesced`: one copy for concurrent syncs;
 //!   `processes`: files that change without a system call
 
 pub mod attached;
@@ -49,13 +49,13 @@ pub struct Volumes {
     node: String,
     host_paths: HostPaths,
     synced: Arc<SyncedFiles>,
-    /// Holds those that are the pod's alone.
+    /// The directory of the volumes that belong to this pod alone.
     directory: PathBuf,
     binds: Binds,
     fs_group: Option<u32>,
     /// By name.
     mounted: HashMap<String, Volume>,
-    /// What was last written, to write only what changed.
+    /// The last written payloads, so that unchanged ones are not rewritten.
     written: HashMap<String, (Payload, u64)>,
     memory: Vec<PathBuf>,
 }
@@ -63,11 +63,11 @@ pub struct Volumes {
 /// A volume that containers can mount.
 #[derive(Clone, Debug)]
 pub struct Volume {
-    /// No pod can change what this leads to.
+    /// A path whose target no pod can change.
     pub path: PathBuf,
     /// No container may write to it, whatever its `volumeMounts` say.
     pub read_only: bool,
-    /// It keeps only what was synced when its node loses its power.
+    /// Whether the volume keeps only synced data when its node loses power.
     pub needs_syncs: bool,
 }
 
@@ -99,7 +99,7 @@ impl Volumes {
         }
     }
 
-    /// Makes every volume that is not there yet.
+    /// Sets up every volume that is not mounted yet.
     pub fn mount_all(&mut self, api: &dyn Api, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
@@ -111,7 +111,8 @@ impl Volumes {
         Ok(())
     }
 
-    /// Rewrites volumes whose sources changed. What cannot be read any more keeps its old files, as on a kubelet.
+    /// Rewrites volumes whose sources changed. A volume whose source is unreadable keeps its old files, as on a
+    /// kubelet.
     pub fn refresh(&mut self, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
@@ -129,8 +130,8 @@ impl Volumes {
         self.mounted.get(name)
     }
 
-    /// The place of a `subPath`; directories that are missing are made, with the permissions of the volume. `user` names
-    /// the mount of a container: the next run of it releases what the last one had.
+    /// The path of a `subPath`; missing directories are created with the permissions of the volume. `user` identifies
+    /// the container's mount, so that the container's next run replaces the previous bind.
     pub fn sub_path(&self, volume: &Volume, sub_path: &str, user: &str) -> io::Result<PathBuf> {
         let root = beneath::directory(&volume.path)?;
         let mode = Mode::from_bits_truncate(fs::metadata(&volume.path)?.mode() & 0o7777);
@@ -144,7 +145,7 @@ impl Volumes {
         self.binds.bind(&format!("path_{user}"), &found)
     }
 
-    /// Removes what was made for the pod alone. Goes on through errors, and returns them.
+    /// Removes the pod's own volumes. Continues after errors and returns them.
     pub fn unmount_all(&mut self) -> Vec<io::Error> {
         let mut errors = self.release_mounts();
         self.mounted.clear();
@@ -152,8 +153,8 @@ impl Volumes {
         errors
     }
 
-    /// The machine is off: of what was made for the pod only its empty directories on disk stay. Goes on through
-    /// errors, and returns them.
+    /// Handles a power loss: of the pod's own volumes only disk-backed `emptyDir`s remain. Continues after errors and
+    /// returns them.
     pub fn lose_power(&mut self, pod: &Value) -> Vec<io::Error> {
         let mut errors = self.release_mounts();
         let on_disk =
@@ -185,7 +186,8 @@ impl Volumes {
         if let Some(payload) = payload::of_volume(volume, sources) {
             let path = self.write_payload(name, payload?).map_err(|error| error.to_string())?;
             for inner in mounted_within(name, sources.pod) {
-                fs::create_dir_all(path.join(&inner)).map_err(|error| format!("make {}: {error}", inner.display()))?;
+                fs::create_dir_all(path.join(&inner))
+                    .map_err(|error| format!("create {}: {error}", inner.display()))?;
             }
             return Ok(Volume { path, read_only: true, needs_syncs: false });
         }
@@ -197,7 +199,7 @@ impl Volumes {
             let namespace = object::namespace(sources.pod);
             let volume = claim::bound_volume(api, namespace, object::str_at(claim, "/claimName"))?;
             let path = self.persistent(name, &volume)?;
-            // What many nodes can use is a file system of the network, whose server does not lose its power.
+            // A volume that many nodes can use is a network file system, whose server does not lose power.
             let is_disk = attached::is_to_one_pod(object::list_at(&volume, "/spec/accessModes")).is_some();
             return Ok(Volume { needs_syncs: is_disk && self.attach(&path), path, read_only: false });
         } else if let Some(spec) = volume.get("csi") {
@@ -233,14 +235,15 @@ impl Volumes {
         ))
     }
 
-    /// Whether the volume loses what is not synced. Files of the machine do not: they are somebody's.
+    /// Whether the volume loses unsynced data on power loss. The machine's own files do not: they are not the
+    /// cluster's.
     fn attach(&self, path: &Path) -> bool {
         if self.host_paths.are_of_machine() && !self.host_paths.is_provisioned(path) {
             return false;
         }
         let attached = self.synced.attach(&self.node, path);
         if let Err(error) = &attached {
-            tracing::warn!("{} will keep what is not synced: {error}", path.display());
+            tracing::warn!("{} will keep unsynced data after a power loss: {error}", path.display());
         }
         attached.is_ok()
     }
@@ -259,7 +262,7 @@ impl Volumes {
         Ok(root)
     }
 
-    /// One that a node kept while it was off stays as its pod left it.
+    /// Creates an `emptyDir`. One that survived a power loss is left unchanged.
     fn empty_dir(&mut self, name: &str, spec: &Value) -> io::Result<PathBuf> {
         let path = self.directory.join(name);
         if path.exists() {
@@ -283,7 +286,7 @@ impl Volumes {
     }
 }
 
-/// What a kubelet says of a CSI driver that its node does not have. No driver registers with the nodes here.
+/// The kubelet's error for a CSI driver that is not registered. No driver registers with the nodes here.
 fn not_registered(driver: &str) -> String {
     let why = format!("driver name {driver} not found in the list of registered CSI drivers");
     format!("kubernetes.io/csi: mounter.SetUpAt failed to get CSI client: {why}")
@@ -293,8 +296,8 @@ fn removed(result: io::Result<()>) -> Option<io::Error> {
     result.err().filter(|error| error.kind() != ErrorKind::NotFound)
 }
 
-/// Where other volumes are mounted within this one, relative to it. A volume that containers only read needs a place for them
-/// beforehand, as a kubelet makes it.
+/// The mount points of other volumes within this one, relative to it. A read-only volume needs them created beforehand,
+/// as a kubelet does.
 fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
     let lists = ["/spec/initContainers", "/spec/containers"];
     let containers = lists.iter().flat_map(|list| object::list_at(pod, list));
@@ -315,7 +318,8 @@ fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
     containers.flat_map(within).filter(is_plain).collect()
 }
 
-/// Tokens are made anew at every look; rewriting them with each change of another object would be waste.
+/// Whether a volume projects a token. Each read issues a new one, so such volumes are not rewritten when other objects
+/// change.
 fn holds_token(volume: &Value) -> bool {
     object::list_at(volume, "/projected/sources").iter().any(|source| source.get("serviceAccountToken").is_some())
 }
@@ -325,7 +329,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_of_inner_volumes_are_known_beforehand() {
+    fn nested_mount_points_are_found() {
         let mount = |name: &str, path: &str| json!({"name": name, "mountPath": path});
         let mounts = [mount("config", "/etc/app"), mount("keys", "/etc/app/keys"), mount("tmp", "/etc/application")];
         let pod = json!({"spec": {"containers": [{"volumeMounts": mounts}]}});

@@ -11,7 +11,7 @@ const READ_WRITE: u32 = 0o660;
 const READ_ONLY: u32 = 0o440;
 const DIRECTORY: u32 = 0o2110;
 
-/// Gives a file or directory to `group`; a directory hands it on to what is made in it.
+/// Sets the group of a file or directory to `group`; a directory gets the setgid bit, so new entries inherit it.
 ///
 /// Its path must be one that no pod can change.
 pub fn give(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
@@ -29,7 +29,7 @@ pub fn give(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode & 0o7777))
 }
 
-/// Gives everything below `path` too. No pod may have seen it yet: it could put links there.
+/// Like [`give`], but recursive. No pod may have had access to `path` yet: it could plant symlinks there.
 pub fn give_all(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
     give(path, group, read_only)?;
     if path.is_dir() {

@@ -18,12 +18,13 @@ pub struct File {
 /// Files by path relative to the volume.
 pub type Payload = BTreeMap<String, File>;
 
-/// What payloads are made from.
+/// The inputs from which payloads are built.
 pub struct Sources<'a> {
     pub pod: &'a Value,
     pub facts: &'a NodeFacts,
     pub lookup: &'a dyn Lookup,
-    /// A token of the pod's service account: audience (empty for the API server), seconds it is good for.
+    /// Issues a token for the pod's service account, given the audience (empty for the API server) and lifetime in
+    /// seconds.
     pub token: &'a dyn Fn(&str, i64) -> Result<String, String>,
 }
 

@@ -1,5 +1,5 @@
-//! Which files processes can write to without a system call that tells of it: those that they have mapped, and those whose writes go
-//! through to the disk.
+//! Finds files that processes can write without an observable sync call: memory-mapped files, and files opened with
+//! `O_SYNC` or `O_DSYNC`.
 
 use std::collections::HashSet;
 use std::fs::{self, Metadata};
@@ -9,16 +9,16 @@ use std::time::{Duration, SystemTime};
 
 use nix::libc::{ESRCH, O_DSYNC};
 
-/// So much later than a change its time may be noted: some file systems know whole seconds only.
+/// Timestamp tolerance: some file systems only have a granularity of whole seconds.
 const COARSE: Duration = Duration::from_secs(2);
 
-/// The files that processes can write to through their memory. The time of such a file's last change is that of the first write to a
-/// page, and later ones leave it as it is.
+/// The files with writable shared mappings. Their change time is set by the first write to a page; later writes do not
+/// update it.
 #[derive(Debug)]
 pub struct Mappings {
-    /// Files that were mapped later show it by their times.
+    /// When the snapshot was taken. Files mapped later show it in their timestamps.
     since: SystemTime,
-    /// `None` where some process cannot be looked at.
+    /// `None` if some process cannot be inspected.
     inodes: Option<HashSet<u64>>,
 }
 
@@ -29,7 +29,7 @@ impl Mappings {
         for process in processes() {
             match fs::read(process.join("maps")) {
                 Ok(text) => inodes.extend(String::from_utf8_lossy(&text).lines().filter_map(written_inode)),
-                // It has ended.
+                // The process has exited.
                 Err(error) if error.kind() == ErrorKind::NotFound || error.raw_os_error() == Some(ESRCH) => {}
                 Err(_) => return Self { since, inodes: None },
             }
@@ -37,14 +37,14 @@ impl Mappings {
         Self { since, inodes: Some(inodes) }
     }
 
-    /// Whether a file that was last changed at `changed` gets another such time with whatever is written to it from now on.
-    pub fn tell_changes(&self, inode: u64, changed: SystemTime) -> bool {
+    /// Whether every future write to a file last changed at `changed` will update its change time.
+    pub fn is_ctime_reliable(&self, inode: u64, changed: SystemTime) -> bool {
         changed + COARSE < self.since && self.inodes.as_ref().is_some_and(|mapped| !mapped.contains(&inode))
     }
 }
 
-/// The inode that a line of `/proc/<process>/maps` is about, if the process writes to the file by it. Devices do not count: some file
-/// systems have others here than files have elsewhere.
+/// The inode of a `/proc/<process>/maps` line, if the mapping is shared and writable. The device is ignored: some file
+/// systems report a different one here than for the file itself.
 fn written_inode(line: &str) -> Option<u64> {
     let mut fields = line.split_ascii_whitespace().skip(1);
     let permissions = fields.next()?.as_bytes();
@@ -61,7 +61,7 @@ pub fn written_through() -> Vec<Metadata> {
     through.filter_map(file).filter(Metadata::is_file).collect()
 }
 
-/// Whether a descriptor does, by what `/proc/<process>/fdinfo/<descriptor>` says.
+/// Whether `/proc/<process>/fdinfo/<descriptor>` shows `O_SYNC` or `O_DSYNC`.
 fn writes_through(info: &str) -> bool {
     let flags = info.lines().find_map(|line| line.strip_prefix("flags:"));
     flags
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_of_a_descriptor_tell_whether_it_writes_through() {
+    fn descriptor_flags_show_synchronous_writes() {
         for (info, expected) in [
             ("pos:\t0\nflags:\t02100001\nmnt_id:\t74\n", false),
             ("pos:\t0\nflags:\t02110001\nmnt_id:\t74\n", true),
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn times_tell_changes_of_files_that_have_rested_and_are_not_mapped() {
+    fn ctime_is_reliable_for_idle_unmapped_files() {
         let since = SystemTime::now();
         let rested = since - Duration::from_secs(3);
         for (inodes, changed, expected) in [
@@ -120,7 +120,7 @@ mod tests {
             (Some(vec![]), since + Duration::from_secs(1), false),
         ] {
             let mappings = Mappings { since, inodes: inodes.clone().map(HashSet::from_iter) };
-            assert_eq!(mappings.tell_changes(2, changed), expected, "{inodes:?} {changed:?}");
+            assert_eq!(mappings.is_ctime_reliable(2, changed), expected, "{inodes:?} {changed:?}");
         }
     }
 }

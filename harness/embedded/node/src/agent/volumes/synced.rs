@@ -1,8 +1,9 @@
-//! What disks keep when their node loses its power: what was synced, and what Linux had written back by itself.
+//! Simulates power loss: disks keep only data that was synced or that Linux had already written back.
 //!
-//! Killing processes leaves in this machine's memory all that they wrote. So each file of a persistent volume has a copy of
-//! what its disk holds, made when a container syncs the file and when Linux would write it back, and gets that content once
-//! its node is off. Names, renames and truncation count as durable at once, as on file systems with a journal.
+//! Killing processes leaves all their writes in the host's page cache. So each file of a persistent volume has a copy
+//! of its on-disk content, taken when a container syncs the file and when Linux would write it back. The file is
+//! restored from that copy when its node is powered off. Names, renames and truncation count as durable immediately, as
+//! on journaling file systems.
 
 use std::cell::LazyCell;
 use std::collections::{HashMap, HashSet};
@@ -21,17 +22,17 @@ use super::coalesced::Coalesced;
 use super::processes::{self, Mappings};
 use crate::runtime::SyncObserver;
 
-/// After this time Linux writes to the disk what nobody has synced (`vm.dirty_expire_centisecs`).
+/// After this time Linux writes back unsynced data (`vm.dirty_expire_centisecs`).
 pub const WRITE_BACK: Duration = Duration::from_secs(30);
 
-/// Larger files keep everything: while one is copied, all who sync wait, and sparse ones would fill this machine's disk.
+/// Larger files never lose data: copying one would block all syncs, and sparse ones would fill the host's disk.
 const LARGEST: u64 = 1 << 30;
 
-/// Files are compared in blocks of so many bytes, and only those that differ are written.
+/// Block size for comparing files; only blocks that differ are written.
 const BLOCK: usize = 64 << 10;
 
-/// Between two copies of a file pass so many times the time that one takes. A database that syncs a large file with each
-/// transaction would wait for copies most of the time otherwise.
+/// Minimum interval between two copies of a file, as a multiple of the time one copy takes. Otherwise a database that
+/// syncs a large file on every transaction would spend most of its time waiting for copies.
 const PAUSE: u32 = 10;
 
 /// The persistent volumes of all nodes, and what their disks hold.
@@ -40,11 +41,11 @@ pub struct SyncedFiles {
     /// Holds the copies. No pod reaches it.
     directory: PathBuf,
     volumes: Mutex<Vec<Volume>>,
-    /// By the names of their copies. Locked while a copy is made.
+    /// Keyed by the name of the file's copy. Locked while a copy is made.
     files: Mutex<HashMap<String, Known>>,
-    /// Copies of all volumes, for those who sync everything.
+    /// Coalesces the copies of all volumes that a sync of everything triggers.
     of_all: Coalesced,
-    /// Why syncs of some container are not seen.
+    /// Why the syncs of some container cannot be observed.
     unseen: Mutex<Option<String>>,
 }
 
@@ -53,22 +54,22 @@ struct Volume {
     /// Device and inode.
     id: (u64, u64),
     root: Arc<OwnedFd>,
-    /// The one whose pods use it.
+    /// The node whose pods use the volume.
     node: String,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Known {
-    /// When its last copy was begun, and how long that took.
+    /// When the last copy started, and how long it took.
     at: SystemTime,
     took: Duration,
     on_disk: OnDisk,
-    /// The time of the file's last change before its copy, where every later change has another one.
+    /// The file's change time before the copy, if every later write is sure to update it.
     settled: Option<SystemTime>,
 }
 
 impl Known {
-    /// A file whose content is on its disk, whatever it is.
+    /// A file whose whole current content counts as on disk.
     fn all() -> Self {
         Self { at: SystemTime::now(), took: Duration::ZERO, on_disk: OnDisk::All, settled: None }
     }
@@ -79,17 +80,17 @@ impl Known {
     }
 }
 
-/// What the disk has of a file.
+/// The on-disk content of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OnDisk {
     Nothing,
-    /// What its copy holds: so many bytes.
+    /// The content of its copy, with this length in bytes.
     Copy(u64),
     /// Whatever is in the file.
     All,
 }
 
-/// How many bytes of its copy a file of this length gets back; `None` where it stays as it is.
+/// How many bytes of its copy are restored to a file of this length; `None` if the file stays unchanged.
 fn restored(length: u64, on_disk: OnDisk) -> Option<u64> {
     match on_disk {
         OnDisk::Nothing => Some(0),
@@ -100,7 +101,7 @@ fn restored(length: u64, on_disk: OnDisk) -> Option<u64> {
 }
 
 impl SyncedFiles {
-    /// `directory` must hold nothing else. It is made when it is needed.
+    /// `directory` must hold nothing else. It is created on demand.
     pub fn new(directory: PathBuf) -> Self {
         Self {
             directory,
@@ -111,10 +112,10 @@ impl SyncedFiles {
         }
     }
 
-    /// A node uses the volume at `path` from now on. What is in a volume before its first use is on its disk.
+    /// Attaches the volume at `path` to a node. Its existing content counts as on disk.
     ///
     /// # Errors
-    /// It is no directory, or there is no place for copies. Then it keeps everything.
+    /// `path` is not a directory, or the directory for copies cannot be created. The volume then never loses data.
     pub fn attach(&self, node: &str, path: &Path) -> io::Result<()> {
         let root = Arc::new(beneath::directory(path)?);
         let found = fs::metadata(place(&root))?;
@@ -122,7 +123,7 @@ impl SyncedFiles {
         fs::create_dir_all(&self.directory)?;
         {
             let mut volumes = self.volumes.lock();
-            // Whoever used it before has unmounted it, so that everything is on its disk.
+            // The previous node has unmounted it, so everything is on disk.
             volumes.retain(|volume| volume.id != id);
             volumes.push(Volume { id, root: root.clone(), node: node.to_owned() });
         }
@@ -130,35 +131,36 @@ impl SyncedFiles {
         Ok(())
     }
 
-    /// Files that processes write through to the disk are there as they are. To be called while the processes still run.
+    /// Marks files that are open with `O_SYNC` or `O_DSYNC` as on disk. Call this while the processes are still
+    /// running.
     pub fn note_written_through(&self) {
         let names: Vec<String> = processes::written_through().iter().map(name_of).collect();
         self.files.lock().extend(names.into_iter().map(|name| (name, Known::all())));
     }
 
-    /// Takes from a node's volumes what is not on their disks. Its processes must be gone.
+    /// Discards unsynced data from a node's volumes. The node's processes must have exited.
     pub fn lose_power(&self, node: &str) {
         if let Some(why) = &*self.unseen.lock() {
-            tracing::warn!("node {node} keeps what was not synced, since syncs of containers are not seen: {why}");
+            tracing::warn!("node {node} keeps its unsynced data, since container syncs cannot be observed: {why}");
             return;
         }
         for root in self.roots(|volume| volume.node == node) {
             for path in files_below(&root) {
                 if let Err(error) = self.restore(&root, &path) {
-                    tracing::warn!("node {node}: {} keeps what was not synced: {error}", path.display());
+                    tracing::warn!("node {node}: {} keeps its unsynced data: {error}", path.display());
                 }
             }
         }
     }
 
-    /// Linux does this by itself every [`WRITE_BACK`] with what was written meanwhile. Also forgets files that are gone.
+    /// Simulates the writeback that Linux does every [`WRITE_BACK`]. Also forgets deleted files.
     pub fn write_back(&self) {
         let started = SystemTime::now();
-        // The directory of a volume that was removed has no name left.
+        // The directory of a deleted volume has no links left.
         self.volumes.lock().retain(|volume| fs::metadata(place(&volume.root)).is_ok_and(|found| found.nlink() > 0));
         let seen = self.remember_all(&self.roots(|_| true));
         self.files.lock().retain(|name, known| {
-            // One that is renamed just now may not have been met.
+            // The walk may have missed a file that is being renamed.
             let stays = seen.contains(name) || known.at + WRITE_BACK >= started;
             if !stays {
                 let _ = fs::remove_file(self.directory.join(name));
@@ -167,7 +169,7 @@ impl SyncedFiles {
         });
     }
 
-    /// What a node's volumes hold is on their disks.
+    /// Marks the current content of a node's volumes as on disk.
     pub fn keep_written(&self, node: &str) {
         self.remember_all(&self.roots(|volume| volume.node == node));
     }
@@ -176,14 +178,14 @@ impl SyncedFiles {
         self.volumes.lock().iter().filter(|volume| wanted(volume)).map(|volume| volume.root.clone()).collect()
     }
 
-    /// What is in these volumes is on their disks. Returns the names of the copies.
+    /// Marks the current content of these volumes as on disk. Returns the names of the copies.
     fn remember_all(&self, roots: &[Arc<OwnedFd>]) -> HashSet<String> {
         self.each_changed(roots, |file, mappings| self.remember(file, Some(mappings)))
     }
 
-    /// Does something with all files of these volumes but those whose copies hold what they do. Returns the names of all copies.
+    /// Calls `work` for each file of these volumes whose copy is out of date. Returns the names of all copies.
     fn each_changed(&self, roots: &[Arc<OwnedFd>], work: impl Fn(&File, &Mappings)) -> HashSet<String> {
-        // Most often there is nothing to do, and nobody needs them.
+        // Lazy, since usually no file has changed.
         let mappings: LazyCell<Mappings> = LazyCell::new(Mappings::now);
         let mut names = HashSet::new();
         for root in roots {
@@ -202,20 +204,21 @@ impl SyncedFiles {
         names
     }
 
-    /// A process syncs the file.
+    /// Handles a sync of the file.
     fn sync(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
         if let Some(known) = self.files.lock().get_mut(&name_of(&found))
             && known.at.elapsed().is_ok_and(|past| past < known.took * PAUSE)
         {
-            // Until the next copy it loses nothing, rather than what was synced.
+            // Until the next copy the file loses nothing; otherwise it would lose synced data.
             known.on_disk = OnDisk::All;
             return;
         }
         self.remember(file, mappings);
     }
 
-    /// What is in the file is on the disk. With `mappings`, which must be older than this call, it is not copied again until it changes.
+    /// Marks the file's content as on disk. With `mappings`, which must predate this call, it is not copied again until
+    /// it changes.
     fn remember(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
         let (name, changed) = (name_of(&found), changed(&found));
@@ -227,16 +230,16 @@ impl SyncedFiles {
         let at = SystemTime::now();
         let copy =
             OpenOptions::new().read(true).write(true).create(true).truncate(false).open(self.directory.join(&name));
-        // Its length of now: another copy may have been made meanwhile, of more.
+        // Read the length again: a longer copy may have been made meanwhile.
         let copied = copy.and_then(|copy| copy_blocks(file, &copy, file.metadata()?.len()));
         let on_disk = match copied {
             Ok(length) => OnDisk::Copy(length),
             Err(error) => {
-                tracing::warn!("a file of a volume keeps what is not synced, since it cannot be copied: {error}");
+                tracing::warn!("a volume file keeps its unsynced data, since it cannot be copied: {error}");
                 OnDisk::All
             }
         };
-        let settled = mappings.filter(|mappings| mappings.tell_changes(found.ino(), changed)).map(|_| changed);
+        let settled = mappings.filter(|mappings| mappings.is_ctime_reliable(found.ino(), changed)).map(|_| changed);
         files.insert(name, Known { at, took: at.elapsed().unwrap_or_default(), on_disk, settled });
     }
 
@@ -262,7 +265,7 @@ impl SyncObserver for SyncedFiles {
     }
 
     fn directory(&self, path: &Path) {
-        // Its new files may have been written through (`O_SYNC`) and closed, of which nothing else tells.
+        // Its new files may have been written with `O_SYNC` and closed, which is not observable otherwise.
         let entries = fs::read_dir(path).into_iter().flatten().flatten();
         let found = entries.filter_map(|entry| entry.metadata().ok()).filter(Metadata::is_file);
         let names: Vec<String> = found.map(|file| name_of(&file)).collect();
@@ -283,7 +286,7 @@ impl SyncObserver for SyncedFiles {
     }
 }
 
-/// Makes `to` what the first `length` bytes of `from` are, or fewer where it ends before. Returns how many.
+/// Copies the first `length` bytes of `from` (fewer at EOF) over `to`. Returns the number of bytes.
 fn copy_blocks(from: &File, to: &File, length: u64) -> io::Result<u64> {
     let (mut new, mut old) = (vec![0; BLOCK], vec![0; BLOCK]);
     let mut at = 0;
@@ -333,13 +336,13 @@ fn place(descriptor: &OwnedFd) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", descriptor.as_raw_fd()))
 }
 
-/// Tells a file from all others, whatever it is called, and from a later one with the same inode.
+/// A unique name for a file, independent of its path and distinct from that of a later file with the same inode.
 fn name_of(found: &Metadata) -> String {
     let born = found.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
     format!("{:x}-{:x}-{:x}", found.dev(), found.ino(), born.as_nanos())
 }
 
-/// When something of the file, or of what it is called, was last changed. Programs cannot set this time, as they can that of the content.
+/// The file's ctime. Unlike mtime, programs cannot set it.
 fn changed(found: &Metadata) -> SystemTime {
     let seconds = u64::try_from(found.ctime()).unwrap_or_default();
     UNIX_EPOCH + Duration::new(seconds, u32::try_from(found.ctime_nsec()).unwrap_or_default())
@@ -354,7 +357,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_gets_back_what_its_disk_has() {
+    fn files_are_restored_to_their_on_disk_length() {
         for (length, on_disk, expected) in [
             (7, OnDisk::Nothing, Some(0)),
             (7, OnDisk::Copy(5), Some(5)),
@@ -381,7 +384,7 @@ mod tests {
         }
     }
 
-    /// A volume with a file that was there before, and the copies of another directory.
+    /// A volume with one existing file, and a separate directory for the copies.
     fn volume() -> (tempfile::TempDir, PathBuf, SyncedFiles) {
         let dir = tempfile::tempdir().unwrap();
         let volume = dir.path().join("volume");
@@ -393,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_synced_goes_with_the_power() {
+    fn power_loss_discards_unsynced_data() {
         let (_dir, volume, synced) = volume();
         let read = |name: &str| fs::read_to_string(volume.join(name)).unwrap();
         let large = "x".repeat(3 * BLOCK + 1);
@@ -412,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_back_or_is_written_through_stays() {
+    fn writeback_and_synchronous_writes_survive_power_loss() {
         let (_dir, volume, synced) = volume();
         let path = volume.join("file");
         fs::write(&path, "old").unwrap();
@@ -433,7 +436,7 @@ mod tests {
         let (_dir, volume, synced) = volume();
         let (path, new) = (volume.join("inner/before"), volume.join("new"));
         let found = fs::metadata(&path).unwrap();
-        // Whether the file is copied again shows by what its copy holds.
+        // The content of the copy shows whether the file was copied again.
         let copy = synced.directory.join(name_of(&found));
         fs::write(&copy, "BEFORE").unwrap();
         synced.files.lock().get_mut(&name_of(&found)).unwrap().settled = Some(changed(&found));
@@ -447,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_program_wrote_until_it_was_ready_stays() {
+    fn data_written_before_readiness_survives_power_loss() {
         let (_dir, volume, synced) = volume();
         fs::write(volume.join("settings"), "made at the first start").unwrap();
         synced.keep_written("other");
@@ -459,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn a_volume_that_has_moved_loses_only_with_its_new_node() {
+    fn moved_volume_loses_data_only_with_its_new_node() {
         let (_dir, volume, synced) = volume();
         let read = |name: &str| fs::read_to_string(volume.join(name)).unwrap();
         fs::write(volume.join("unmounted"), "old").unwrap();
@@ -481,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_taken_where_others_serve_the_files_or_syncs_are_not_seen() {
+    fn no_data_is_lost_if_the_volume_is_shared_or_syncs_are_unobserved() {
         for is_shared in [true, false] {
             let (_dir, volume, synced) = volume();
             fs::write(volume.join("new"), "new").unwrap();

@@ -1,10 +1,10 @@
-//! Writing the files of a volume so that a reader sees all old ones or all new ones.
+//! Writes the files of a volume atomically: a reader sees all old files or all new ones.
 //!
 //! Files live in a directory of their own; `..data` is a link to it, and every file in the volume is a link through
 //! `..data`. Replacing that one link replaces all files at once (k8s.io/kubernetes/pkg/volume/util/atomic_writer.go).
 //!
-//! Containers mount the volume read-only, but one with enough privileges may change that. So files are written where no
-//! pod sees them and then moved into the volume, and nothing that is found there is followed or believed.
+//! Containers mount the volume read-only, but a privileged one may change that. So files are written where no pod sees
+//! them and then moved into the volume, and nothing found there is followed or trusted.
 
 use std::fs;
 use std::io;
@@ -17,8 +17,8 @@ use super::payload::Payload;
 const DATA: &str = "..data";
 const NEW_DATA: &str = "..data_tmp";
 
-/// Brings the volume at `root` to `payload`. `generation` counts the different payloads from 1; `aside` is a path that is
-/// free, on the same file system.
+/// Updates the volume at `root` to `payload`. `generation` counts distinct payloads from 1; `aside` is an unused
+/// staging path on the same file system.
 pub fn write(root: &Path, aside: &Path, payload: &Payload, generation: u64, group: Option<u32>) -> io::Result<()> {
     remove(aside)?;
     fs::create_dir_all(aside)?;
@@ -65,7 +65,7 @@ fn link_names(root: &Path, payload: &Payload) -> io::Result<()> {
     Ok(())
 }
 
-/// Removes what is there: of a link the link itself, never what it leads to.
+/// Removes `path` if it exists. Symlinks are not followed.
 fn remove(path: &Path) -> io::Result<()> {
     let removed = match fs::symlink_metadata(path) {
         Ok(found) if found.is_dir() => fs::remove_dir_all(path),
@@ -120,7 +120,7 @@ mod tests {
         fs::write(outside.join("a"), "precious").unwrap();
         write(dir.path(), &[("a", "1")], 1);
         for generation in 2..5 {
-            // Wherever the next update writes, and whatever it removes, leads out.
+            // Every path that the next update writes or removes is a symlink out of the volume.
             for name in
                 ["..data", "..data_tmp", "a", "stale", &format!("..{generation}"), &format!("..{}", generation - 1)]
             {

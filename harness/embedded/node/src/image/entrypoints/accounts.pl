@@ -36,7 +36,7 @@ if (defined $group) {
     my $rows = $applet eq 'deluser' ? \@users : \@groups;
     named($name, @$rows) or fail('unknown ' . substr($applet, 3) . " $name");
     @$rows = grep { $_->[0] ne $name } @$rows;
-    # The group that came with the user goes with it.
+    # Also delete the user's own group.
     @groups = grep { $_->[0] ne $name || $_->[3] ne '' } @groups if $applet eq 'deluser';
 }
 save('passwd', @users);

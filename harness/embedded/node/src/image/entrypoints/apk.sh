@@ -1,5 +1,5 @@
 #!/bin/sh
-# Pods of an embedded cluster have the programs of this machine and cannot get others: what it has counts as installed.
+# Pods of an embedded cluster use the host's programs and cannot install others: what the host has counts as installed.
 command=${1:-}
 [ "$command" = add ] || exit 0
 shift

@@ -1,4 +1,4 @@
-# As the official image's entrypoint: options alone mean envoy, which does not run as root.
+# Like the official image's entrypoint: if only options are given, run envoy, as a non-root user.
 case "${1:-}" in
   -*) set -- envoy "$@" ;;
 esac

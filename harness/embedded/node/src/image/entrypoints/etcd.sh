@@ -1,5 +1,5 @@
 #!/bin/sh
-# An etcd of this machine may be older than the one that the image has: it runs without the options that it does not know, and says so.
+# The host's etcd may be older than the image's: drop the options that it does not support, and log them.
 known=$(/usr/bin/etcd --help 2>&1)
 count=$#
 while [ "$count" -gt 0 ]; do
@@ -13,7 +13,7 @@ while [ "$count" -gt 0 ]; do
       name=${option%%=*}
       if ! printf '%s\n' "$known" | grep -q -E -e "^ *$name( |\$)" && [ "$name" != --version ]; then
         echo "this etcd does not know $name: it is left out" >&2
-        # Its value is a word of its own where the option has none.
+        # Without `=`, the option's value is the next argument.
         case "$argument" in *=*) continue ;; esac
         case "${1:--}" in -*) ;; *) [ "$count" = 0 ] || { shift; count=$((count - 1)); } ;; esac
         continue

@@ -1,8 +1,8 @@
-# As the official image's entrypoint: options alone mean nats-server.
+# Like the official image's entrypoint: if only options are given, run nats-server.
 case "${1:-}" in
   -*) set -- nats-server "$@" ;;
 esac
-# Servers before 2.10 refuse sync_interval: run without it rather than not at all, and say so.
+# Servers before 2.10 reject sync_interval: drop the setting, and log that.
 if [ "$1" = nats-server ]; then
   file=
   previous=

@@ -28,7 +28,7 @@ my @local = ($has{s} ? (LocalHost => $has{s}) : (), $has{l} || $has{p} ? (LocalP
 sub say_why { print STDERR "nc: $peer: $_[0]\n" if $has{v} }
 
 $SIG{ALRM} = sub { say_why('Operation timed out'); exit 1 };
-# Scripts that only look try again, so none of them waits for as long as the kernel would.
+# Scripts that only probe a port retry, so use a shorter timeout than the kernel's.
 alarm($has{w} // ($has{z} ? 5 : 0));
 my $socket = $has{l} ? accepted() : IO::Socket::IP->new(@type, @local, PeerHost => $host, PeerService => $port);
 if (!$socket) {
@@ -41,7 +41,7 @@ exit 0 if $has{z};
 run_program($socket) if @program;
 copy($socket);
 
-# The first client; with -k every client gets a program of its own.
+# Accept one client; with -k, start the program for each client.
 sub accepted {
     my $listener = IO::Socket::IP->new(@type, @local, $has{u} ? () : (Listen => 5)) or die "nc: bind: $@\n";
     print STDERR 'listening on ', $listener->sockhost, ':', $listener->sockport, " ...\n" if $has{v};
@@ -71,7 +71,7 @@ sub run_program {
     exec { $program[0] } @program or die "nc: can't execute '$program[0]': $!\n";
 }
 
-# Both ways until the other side ends, or is silent for -w seconds after the end of the input.
+# Copy in both directions until the peer closes, or is idle for -w seconds after the end of the input.
 sub copy {
     my ($net) = @_;
     my $open = IO::Select->new($net, \*STDIN);

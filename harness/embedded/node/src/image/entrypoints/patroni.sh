@@ -1,4 +1,5 @@
-# As the image that Patroni's own manifests use: what it is told runs; told nothing, it makes its settings of variables.
+# Like the image in Patroni's own manifests: runs the given command, or else builds its configuration from environment
+# variables.
 [ "$#" = 0 ] || exec "$@"
 address="${POD_IP:-$(hostname -i | cut -d' ' -f1)}"
 settings=$(mktemp /dev/shm/patroni.XXXXXX)

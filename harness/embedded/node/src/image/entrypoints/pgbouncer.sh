@@ -1,4 +1,5 @@
-# As the image's entrypoint: it makes its settings of variables where none are mounted. Debian has the program elsewhere.
+# Like the image's entrypoint: builds the configuration from environment variables unless one is mounted. Debian installs the
+# binary at another path.
 settings=/etc/pgbouncer/pgbouncer.ini
 case "${1:-}" in
   "" | pgbouncer | /usr/bin/pgbouncer) [ "$#" = 0 ] || shift ;;
@@ -31,7 +32,7 @@ users=${AUTH_FILE:-$folder/userlist.txt}
   printf '[pgbouncer]\nlisten_addr = %s\nlisten_port = %s\n' "${LISTEN_ADDR:-0.0.0.0}" "${LISTEN_PORT:-5432}"
   printf 'unix_socket_dir =\nauth_file = %s\nauth_type = %s\n' "$users" "${AUTH_TYPE:-md5}"
   printf 'ignore_startup_parameters = %s\n' "${IGNORE_STARTUP_PARAMETERS:-extra_float_digits}"
-  # Of the other settings, those that decide how many clients are served and how soon.
+  # Further supported settings: those that limit client connections and wait times.
   for name in POOL_MODE MAX_CLIENT_CONN DEFAULT_POOL_SIZE MIN_POOL_SIZE RESERVE_POOL_SIZE MAX_DB_CONNECTIONS \
     SERVER_CONNECT_TIMEOUT SERVER_LOGIN_RETRY SERVER_LIFETIME QUERY_WAIT_TIMEOUT ADMIN_USERS AUTH_USER AUTH_QUERY; do
     eval "value=\${$name:-}"

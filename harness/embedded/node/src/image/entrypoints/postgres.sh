@@ -1,4 +1,4 @@
-# As the official image's entrypoint: options alone mean the server, and its first start makes the database.
+# Like the official image's entrypoint: if only options are given, run the server; the first start initialises the database.
 case "${1:-}" in -*) set -- postgres "$@" ;; esac
 [ "$1" = postgres ] || exec "$@"
 export PGDATA="${PGDATA:-/var/lib/postgresql/data}"
@@ -28,7 +28,7 @@ make_database() {
   [ "$made" = 0 ] || return 1
   echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >> "$PGDATA/pg_hba.conf"
   echo "listen_addresses = '*'" >> "$PGDATA/postgresql.conf"
-  # Nobody else connects before everything is there.
+  # No other client can connect until initialisation is complete.
   $as_postgres pg_ctl --wait --options="-c listen_addresses=" start || return 1
   if [ "$POSTGRES_DB" != postgres ]; then
     $as_postgres createdb --username="$POSTGRES_USER" --maintenance-db=postgres "$POSTGRES_DB" || return 1
@@ -44,7 +44,7 @@ make_database() {
   $as_postgres pg_ctl --wait --mode=fast stop
 }
 
-# As with that image, what a first start left that failed half way counts as a database at the next one.
+# As in that image, data left by a failed initialisation counts as a database on the next start.
 if [ ! -s "$PGDATA/PG_VERSION" ]; then make_database || exit 1; fi
 # The image's stop signal is SIGINT: on SIGTERM the server would wait for its clients.
 $as_postgres "$@" &

@@ -1,4 +1,5 @@
-# As the official image's entrypoint: options alone mean prometheus. The image has settings of its own, with which it watches itself.
+# Like the official image's entrypoint: if only options are given, run prometheus. The image's default configuration scrapes
+# Prometheus itself.
 case "${1:--}" in
   -*) set -- prometheus "$@" ;;
 esac

@@ -1,4 +1,4 @@
-# As the official image's entrypoint: options alone mean redis-server.
+# Like the official image's entrypoint: if only options are given, run redis-server.
 case "${1:-}" in
   -* | *.conf) set -- redis-server "$@" ;;
 esac

@@ -1,5 +1,5 @@
 #!/bin/sh
-# For privileged containers, which set what belongs to their node. The kernel is this machine's, and stays as it is.
+# For privileged containers that set node-level sysctls. The kernel is the host's, and is left unchanged.
 case "$(id -u) $*" in
   "0 "*=*) ;;
   *) exec busybox sysctl "$@" ;;

@@ -1,4 +1,4 @@
-//! One command inside a container: started by the launcher, waited for and ended here.
+//! One command inside a container: started by the launcher, awaited and killed here.
 
 use std::fs::File;
 use std::io;
@@ -21,7 +21,7 @@ pub struct Place {
     pub launcher: Arc<Launcher>,
     /// The container's first process, as a process file descriptor.
     pub handle: Arc<OwnedFd>,
-    /// The same by its number.
+    /// The PID of that process.
     pub pid: i32,
     pub config: Arc<ContainerConfig>,
     /// Membership files of the container's cgroups.
@@ -49,32 +49,32 @@ impl Place {
     }
 }
 
-/// A command that runs. It ends when this is dropped.
+/// A running command. It is killed on drop.
 pub struct Process {
     handle: OwnedFd,
     exit: oneshot::Receiver<i32>,
 }
 
 impl Process {
-    /// `pid` is a child of this process that nobody else waits for.
+    /// `pid` must be a child of this process that nothing else waits for.
     fn of(pid: i32) -> io::Result<Self> {
         let handle = handle_of(pid)?;
         let (exited, exit) = oneshot::channel();
         let wait = move || {
-            // Nobody may wait any more.
+            // The receiver may have been dropped.
             let _ = exited.send(reap(pid).0);
         };
         std::thread::Builder::new().name(format!("wait-{pid}")).stack_size(128 << 10).spawn(wait)?;
         Ok(Self { handle, exit })
     }
 
-    /// How it ended, as a shell counts.
+    /// Waits for the exit code, in shell convention.
     pub async fn wait(&mut self) -> io::Result<i32> {
         (&mut self.exit).await.map_err(io::Error::other)
     }
 
     pub fn kill(&self) {
-        // One that has ended needs no signal.
+        // The process may have exited already.
         let _ = pidfd_send_signal(&self.handle, Signal::KILL);
     }
 }
@@ -91,7 +91,7 @@ pub async fn spawn(place: Place, command: &[String], stdio: [OwnedFd; 3], termin
         return Err(refusal("exec: no command was given"));
     };
     let request = place.request(command, terminal);
-    // A task of its own comes to its end also where nobody waits any more; dropping the process then ends it.
+    // A separate task completes even if the caller is cancelled; dropping the process then kills it.
     let started = tokio::spawn(start(place, request, stdio)).await.map_err(io::Error::other).flatten();
     started.map_err(|error| explain(program, &error))
 }
@@ -114,7 +114,7 @@ async fn start(place: Place, request: Request, stdio: [OwnedFd; 3]) -> io::Resul
     match (process, failed) {
         (_, Some(error)) => Err(error),
         (Some(process), None) => Ok(process),
-        (None, None) => Err(io::Error::other("the process that starts commands has ended")),
+        (None, None) => Err(io::Error::other("the exec launcher process has exited")),
     }
 }
 

@@ -1,14 +1,14 @@
-//! The process that commands inside containers are born from.
+//! The launcher: the process from which commands inside containers are forked.
 //!
-//! A child of the cluster's server begins as a copy of it, and the server's memory holds every Secret of the cluster. So
-//! the server starts this program once more, which knows nothing, and asks it:
+//! A child of the cluster's server starts as a copy of it, and the server's memory holds every Secret of the cluster.
+//! So the server re-executes this program as a process without secrets, and sends requests to it:
 //!
 //! ```text
 //! server ── request ──▶ launcher ── fork ──▶ attendant ── fork ──▶ entrant ── fork ──▶ command
 //! ```
-//! The entrant joins the container and gives up its privileges where no process of the container can see it. Its child is
-//! the first that they see, and has nothing that is not theirs. The attendant waits until the entrant is gone, which makes the
-//! command a child of the server; then the answer to the request ends.
+//! The entrant joins the container and drops its privileges while no process of the container can see it. Its child is
+//! the first process that they see, and holds nothing that they may not access. The attendant waits for the entrant to
+//! exit, which reparents the command to the server; then the response pipe closes.
 
 use std::fs::File;
 use std::io::{self, IoSlice, IoSliceMut, Read, Seek, Write};
@@ -36,7 +36,7 @@ use serde::{Deserialize, Serialize};
 /// The hidden argument that makes a program a launcher.
 const ARGUMENT: &str = "embedded-launcher";
 
-/// More than a request ever has: a host has up to 15 hierarchies of control groups.
+/// Upper bound on the file descriptors of a request: a host has up to 15 cgroup hierarchies.
 const DESCRIPTORS: usize = 32;
 
 /// A command and the restrictions that it runs under.
@@ -55,7 +55,7 @@ pub struct Request {
     pub terminal: bool,
 }
 
-/// What a request takes besides, in the order in which it travels.
+/// The file descriptors that accompany a request.
 pub struct Descriptors<'a> {
     pub stdio: [OwnedFd; 3],
     /// The container's first process.
@@ -76,13 +76,13 @@ pub enum Answer {
 /// Runs this process as a launcher if it was started as one; returns otherwise. To be called before anything else.
 pub fn dispatch() {
     if std::env::args_os().nth(1).is_some_and(|argument| argument == ARGUMENT) {
-        // The server may be gone: then nobody is left to be told.
+        // The server may have exited, so the error cannot be reported.
         let served = serve();
         std::process::exit(i32::from(served.is_err()));
     }
 }
 
-/// The server's end.
+/// The server's handle to the launcher.
 pub struct Launcher {
     socket: Mutex<OwnedFd>,
 }
@@ -92,7 +92,7 @@ impl Launcher {
         Ok(Self { socket: Mutex::new(start()?) })
     }
 
-    /// Sends a request; the answer comes through the pipe that this returns, and ends with it. May block.
+    /// Sends a request and returns a pipe from which the response is read until EOF. May block.
     pub fn send(&self, request: &Request, descriptors: &Descriptors<'_>) -> io::Result<OwnedFd> {
         let mut text = File::from(memfd_create(c"request", MFdFlags::MFD_CLOEXEC)?);
         serde_json::to_writer(&mut text, request)?;
@@ -103,7 +103,7 @@ impl Launcher {
             first.into_iter().chain(stdio).chain(descriptors.cgroups.iter().map(AsRawFd::as_raw_fd)).collect();
         let mut socket = self.socket.lock();
         match send(&socket, &all) {
-            // Somebody ended it: another one takes its place.
+            // The launcher was killed: start a new one.
             Err(Errno::EPIPE | Errno::ECONNRESET | Errno::ENOTCONN) => {
                 *socket = start()?;
                 send(&socket, &all)?;
@@ -114,15 +114,15 @@ impl Launcher {
     }
 }
 
-/// Ends by itself when the returned socket is closed.
+/// Starts a launcher, which exits when the returned socket is closed.
 fn start() -> io::Result<OwnedFd> {
     let flags = SockFlag::SOCK_CLOEXEC;
-    let (ours, theirs) = socketpair(AddressFamily::Unix, SockType::SeqPacket, None, flags)?;
+    let (server_end, launcher_end) = socketpair(AddressFamily::Unix, SockType::SeqPacket, None, flags)?;
     // The file of this program may have been replaced since it was started.
     let mut command = tokio::process::Command::new("/proc/self/exe");
-    command.arg(ARGUMENT).env_clear().stdin(theirs).stdout(Stdio::null()).stderr(Stdio::null());
+    command.arg(ARGUMENT).env_clear().stdin(launcher_end).stdout(Stdio::null()).stderr(Stdio::null());
     command.spawn()?;
-    Ok(ours)
+    Ok(server_end)
 }
 
 fn send(socket: &OwnedFd, descriptors: &[RawFd]) -> nix::Result<()> {
@@ -130,7 +130,7 @@ fn send(socket: &OwnedFd, descriptors: &[RawFd]) -> nix::Result<()> {
     sendmsg::<()>(socket.as_raw_fd(), &[IoSlice::new(b"r")], &rights, MsgFlags::MSG_NOSIGNAL, None).map(drop)
 }
 
-/// The descriptors that somebody sends over a socket; `None` once it is closed.
+/// Receives file descriptors over a socket; `None` once it is closed.
 #[allow(unsafe_code)]
 pub fn receive(socket: &OwnedFd) -> io::Result<Option<Vec<OwnedFd>>> {
     let mut space = nix::cmsg_space!([RawFd; DESCRIPTORS]);
@@ -153,7 +153,7 @@ pub fn receive(socket: &OwnedFd) -> io::Result<Option<Vec<OwnedFd>>> {
 /// Serves requests until the server closes its end.
 fn serve() -> io::Result<()> {
     let socket = io::stdin().as_fd().try_clone_to_owned()?;
-    // Whoever has the socket can start processes with the server's privileges: no command may inherit it.
+    // The socket allows starting processes with the server's privileges: no command may inherit it.
     dup2_stdin(File::open("/dev/null")?)?;
     while let Some(descriptors) = receive(&socket)? {
         if let ForkResult::Child = fork_single()? {
@@ -174,8 +174,8 @@ fn fork_single() -> nix::Result<ForkResult> {
     unsafe { fork() }
 }
 
-/// The answer ends when the last copy of its pipe is closed: by this process once the entrant is gone, by the command as it
-/// starts.
+/// Runs the attendant. The response ends when the last copy of its pipe is closed: by this process once the entrant has
+/// exited, and by the command on exec.
 fn attend(descriptors: Vec<OwnedFd>) {
     match fork_single() {
         Ok(ForkResult::Child) => {
@@ -184,30 +184,30 @@ fn attend(descriptors: Vec<OwnedFd>) {
             let mut answer = File::from(answer);
             let error = match enter(File::from(request), descriptors) {
                 Ok((request, stdio)) => match fork_single() {
-                    Ok(ForkResult::Parent { child }) => return tell(&mut answer, &Answer::Started(child.as_raw())),
+                    Ok(ForkResult::Parent { child }) => return respond(&mut answer, &Answer::Started(child.as_raw())),
                     Ok(ForkResult::Child) => become_command(&request, stdio),
                     Err(errno) => errno.into(),
                 },
                 Err(error) => error,
             };
-            tell(&mut answer, &Answer::Failed(error.raw_os_error().unwrap_or(nix::libc::EIO)));
+            respond(&mut answer, &Answer::Failed(error.raw_os_error().unwrap_or(nix::libc::EIO)));
         }
         Ok(ForkResult::Parent { child }) => drop(waitpid(child, None)),
         Err(_) => {}
     }
 }
 
-/// One line at a time: writes to a pipe that are this short are never mixed.
-fn tell(answer: &mut File, line: &Answer) {
+/// Writes one response line; pipe writes this short are atomic.
+fn respond(answer: &mut File, line: &Answer) {
     if let Ok(mut text) = serde_json::to_vec(line) {
         text.push(b'\n');
-        // Without a reader there is nobody to be told.
+        // The reader may be gone.
         let _ = answer.write_all(&text);
     }
 }
 
-/// Joins the container and takes on the restrictions of the command. Children of this process are born into the
-/// container's PID namespace afterwards.
+/// Joins the container and applies the command's restrictions. Children forked afterwards are in the container's PID
+/// namespace.
 fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::Result<(Request, [OwnedFd; 3])> {
     let mut next = || descriptors.next().ok_or(io::ErrorKind::InvalidInput);
     let (container, stdio) = (next()?, [next()?, next()?, next()?]);
@@ -236,7 +236,7 @@ fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::
     Ok((request, stdio))
 }
 
-/// What is none may be a device of the host, whose owner is not ours to change.
+/// Whether `stream` is a pipe. Anything else may be a host device, whose owner must not be changed.
 fn is_pipe(stream: &OwnedFd) -> bool {
     fstat(stream).is_ok_and(|found| SFlag::from_bits_truncate(found.st_mode) & SFlag::S_IFMT == SFlag::S_IFIFO)
 }
@@ -255,7 +255,7 @@ fn give_up_privileges(request: &Request) -> io::Result<()> {
         let none = CapabilitySet::empty();
         set_capabilities(None, CapabilitySets { effective: held, permitted: held, inheritable: none })?;
     } else {
-        // With root's id the kernel takes all capabilities away.
+        // Switching away from root clears all capabilities.
         setresuid(uid, uid, uid)?;
     }
     if request.no_new_privileges {
@@ -264,7 +264,7 @@ fn give_up_privileges(request: &Request) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns only when that fails.
+/// Replaces this process with the command; returns only on failure.
 fn become_command(request: &Request, [stdin, stdout, stderr]: [OwnedFd; 3]) -> io::Error {
     if let Err(errno) = setsid() {
         return errno.into();

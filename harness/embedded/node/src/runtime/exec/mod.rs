@@ -1,12 +1,12 @@
 //! Commands inside a running container.
 //!
-//! A runtime program's own `exec` takes 70 to 200 ms of CPU, too much for probes every second. So commands are children of
-//! ours, born from a process that holds no secrets.
+//! The OCI runtime's own `exec` takes 70 to 200 ms of CPU, too much for probes every second. So commands are children
+//! of this process, forked from a launcher that holds no secrets.
 //!
 //! - [`launcher`]: that process, and how it enters a container
-//! - [`command`]: one command, from its request to its end
+//! - [`command`]: one command, from request to exit
 //!
-//! Here are the streams of a command.
+//! This module handles a command's streams.
 
 mod command;
 mod launcher;
@@ -34,10 +34,10 @@ pub use launcher::{Launcher, dispatch, receive};
 /// How much output may wait for a slow reader.
 const CHUNKS: usize = 32;
 
-/// How long the output of a command that has ended may stay open.
+/// How long a command's output may stay open after it exits.
 const DRAIN: Duration = Duration::from_secs(1);
 
-/// Starts a command. That it could not be started is told by the session's exit, as container runtimes do it.
+/// Starts a command. A start failure is reported through the session's exit, as container runtimes do.
 pub async fn start(place: Place, options: &ExecOptions) -> ExecSession {
     let (sender, output) = mpsc::channel(CHUNKS);
     let (exited, exit) = oneshot::channel();
@@ -103,20 +103,21 @@ async fn with_terminal(
 ) -> Started {
     let failed = |error: io::Error| format!("opening a terminal: {error}");
     let (master, slave) = terminal_in(place.pid).map_err(failed)?;
-    let ours = |fd: &OwnedFd| fd.try_clone().map(|fd| File::from_std(fd.into())).map_err(failed);
-    let theirs = || slave.try_clone().map_err(failed);
-    let process = command::spawn(place, &options.command, [theirs()?, theirs()?, theirs()?], true).await?;
-    // The command keeps the terminal's other end: what remains of it here would keep reading from ending.
+    let clone_file = |fd: &OwnedFd| fd.try_clone().map(|fd| File::from_std(fd.into())).map_err(failed);
+    let clone_slave = || slave.try_clone().map_err(failed);
+    let process =
+        command::spawn(place, &options.command, [clone_slave()?, clone_slave()?, clone_slave()?], true).await?;
+    // Close this copy of the slave: otherwise reading the master would never reach EOF.
     drop(slave);
     if options.stdin {
-        session.stdin = Some(feed(ours(&master)?));
+        session.stdin = Some(feed(clone_file(&master)?));
     }
-    let out = tokio::spawn(pump(ours(&master)?, sender.clone(), ExecOutput::Stdout));
+    let out = tokio::spawn(pump(clone_file(&master)?, sender.clone(), ExecOutput::Stdout));
     session.resize = Some(resizer(Arc::new(master)));
     Ok((process, vec![out]))
 }
 
-/// Takes columns and rows for a terminal.
+/// Returns a channel that resizes the terminal to the columns and rows sent to it.
 pub fn resizer(terminal: Arc<OwnedFd>) -> mpsc::Sender<(u16, u16)> {
     let (resize, mut sizes) = mpsc::channel::<(u16, u16)>(4);
     tokio::spawn(async move {
@@ -137,7 +138,7 @@ fn set_size(terminal: &OwnedFd, columns: u16, rows: u16) {
     let _ = unsafe { set_window_size(terminal.as_raw_fd(), &size) };
 }
 
-/// Takes what is to be written. The stream is closed when the sender is gone.
+/// Returns a channel whose chunks are written to `to`. The stream is closed when the sender is dropped.
 pub fn feed(mut to: impl tokio::io::AsyncWrite + Send + Unpin + 'static) -> mpsc::Sender<Bytes> {
     let (sender, mut chunks) = mpsc::channel::<Bytes>(CHUNKS);
     tokio::spawn(async move {
@@ -150,7 +151,7 @@ pub fn feed(mut to: impl tokio::io::AsyncWrite + Send + Unpin + 'static) -> mpsc
     sender
 }
 
-/// Copies until the stream ends or nobody listens any more. A terminal ends with an error, which means the same.
+/// Copies until EOF or until the receiver is dropped. A terminal signals EOF with an error.
 async fn pump(mut from: impl AsyncRead + Unpin, to: mpsc::Sender<ExecOutput>, wrap: impl Fn(Bytes) -> ExecOutput) {
     let mut buffer = BytesMut::with_capacity(8192);
     while let Ok(count @ 1..) = from.read_buf(&mut buffer).await {
@@ -161,7 +162,7 @@ async fn pump(mut from: impl AsyncRead + Unpin, to: mpsc::Sender<ExecOutput>, wr
     }
 }
 
-/// Waits for the command and its output; ends the command when nobody listens any more.
+/// Waits for the command and its output; kills the command if the client disconnects.
 async fn supervise(
     mut process: Process,
     mut exited: oneshot::Sender<Result<i32, Status>>,
@@ -170,7 +171,7 @@ async fn supervise(
 ) {
     let code = tokio::select! {
         code = process.wait() => code,
-        // Dropping the process ends it.
+        // Dropping the process kills it.
         () = exited.closed() => return,
         () = listener.closed() => {
             process.kill();
@@ -179,7 +180,7 @@ async fn supervise(
         }
     };
     drop(listener);
-    // What the command printed comes before its end is told. What it left behind may hold its output open for ever.
+    // Deliver the output before the exit status, with a timeout: background processes may keep the output open forever.
     let drained = async {
         for pump in pumps {
             let _ = pump.await;

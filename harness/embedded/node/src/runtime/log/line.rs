@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use chrono::{DateTime, SecondsFormat, Utc};
 
-/// Longer lines are cut into parts, so that one without end cannot fill the memory.
+/// Longer lines are split into parts, so that an endless line cannot exhaust memory.
 pub const PART_LIMIT: usize = 16 << 10;
 
 /// Appends `text` (without its newline) as a line of a log file. `whole` says that the line ends here.
@@ -18,7 +18,7 @@ pub fn encode(out: &mut Vec<u8>, at: DateTime<Utc>, stream: &str, whole: bool, t
 /// A line of a log file.
 pub struct Line<'a> {
     pub time: &'a str,
-    /// Of what the container printed, with the newline where there was one.
+    /// The container's output, including the newline if there was one.
     pub text: &'a [u8],
 }
 
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_printed_is_read_back() {
+    fn encoded_lines_decode_to_the_same_text() {
         for (whole, text, read) in [(true, "a b  c", "a b  c\n"), (false, "part", "part"), (true, "", "\n")] {
             let mut line = Vec::new();
             encode(&mut line, DateTime::UNIX_EPOCH, "stdout", whole, text.as_bytes());
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_no_line() {
+    fn malformed_lines_are_rejected() {
         assert!(decode(b"nonsense\n").is_none());
     }
 }

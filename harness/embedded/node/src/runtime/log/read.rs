@@ -1,4 +1,4 @@
-//! From a log file to a reader: the last lines, since a time, up to a number of bytes, and on as it grows.
+//! Reads a log file with the `tail`, `since`, byte limit and `follow` options.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
@@ -13,13 +13,13 @@ use futures::stream;
 use tokio::sync::watch;
 
 use super::line::decode;
-use super::put_aside;
+use super::rotated_path;
 
-/// Bytes handed on at once.
+/// Bytes per chunk.
 const CHUNK: usize = 64 << 10;
 
-/// What was printed, cut down as `options` say. `followed` is the log's [`super::Logs::follow`], if it is to be
-/// followed and still written to. A log that does not exist reads as empty.
+/// Streams a log, filtered by `options`. `followed` is the log's [`super::Logs::follow`], if it is to be followed and
+/// is still being written. A missing log reads as empty.
 pub fn read(path: &Path, options: &LogOptions, followed: Option<watch::Receiver<()>>) -> io::Result<LogStream> {
     let position = Position::open(path, options)?;
     let filter = Filter {
@@ -40,7 +40,7 @@ pub fn read(path: &Path, options: &LogOptions, followed: Option<watch::Receiver<
             if filter.bytes_left == 0 {
                 return None;
             }
-            // The log's end is only the end when it was written before this reading.
+            // EOF is final only if the writer had closed before this read.
             match followed.as_mut()?.changed().await {
                 Ok(()) => {}
                 Err(_) => followed = None,
@@ -61,7 +61,7 @@ impl Filter {
         Self { timestamps: false, since: None, bytes_left: 0 }
     }
 
-    /// Appends what is wanted of a line of the file.
+    /// Appends a line of the file to `out` if it passes the filter.
     fn apply(&mut self, line: &[u8], out: &mut Vec<u8>) {
         let Some(line) = decode(line) else { return };
         let too_early = |since: DateTime<Utc>| timestamp::parse(line.time).is_none_or(|time| time < since);
@@ -87,7 +87,7 @@ struct Position {
 
 impl Position {
     fn open(path: &Path, options: &LogOptions) -> io::Result<Self> {
-        let old = put_aside(path);
+        let old = rotated_path(path);
         let (first, from) = match options.tail_lines {
             Some(lines) => {
                 let (found, from) = start_of_tail(path, lines)?;
@@ -111,7 +111,7 @@ impl Position {
         Ok(Self { path: path.to_owned(), file, pending: Vec::new() })
     }
 
-    /// What the filter leaves of the next lines; empty at the log's present end.
+    /// The next lines that pass the filter; empty at the current end of the log.
     fn next_chunk(&mut self, filter: &mut Filter) -> io::Result<Vec<u8>> {
         let mut out = Vec::new();
         while out.len() < CHUNK && filter.bytes_left > 0 {
@@ -127,7 +127,7 @@ impl Position {
         Ok(out)
     }
 
-    /// Goes on with the newer file when this one was put aside.
+    /// Switches to the newer file if this one was rotated.
     fn move_on(&mut self) -> io::Result<bool> {
         let (Some(file), Ok(current)) = (&self.file, fs::metadata(&self.path)) else { return Ok(false) };
         if file.get_ref().metadata()?.ino() == current.ino() {
@@ -217,9 +217,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn logs_that_were_put_aside_are_read_first() {
+    async fn rotated_logs_are_read_first() {
         let log = log_of(&["old", "older"]);
-        fs::rename(log.path().join("log"), put_aside(&log.path().join("log"))).unwrap();
+        fs::rename(log.path().join("log"), rotated_path(&log.path().join("log"))).unwrap();
         fs::write(log.path().join("log"), "1970-01-01T00:00:00Z stdout F new\n").unwrap();
         assert_eq!(text(&log, LogOptions::default()).await, "old\nolder\nnew\n");
         let last_two = LogOptions { tail_lines: Some(2), ..LogOptions::default() };
@@ -251,14 +251,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn full_files_are_put_aside_without_losing_a_line() {
+    async fn rotation_loses_no_lines() {
         let directory = tempfile::tempdir().unwrap();
         let (path, logs) = (directory.path().join("log"), Logs::default());
         let line = [vec![b'x'; 8191], b"\n".to_vec()].concat();
         let count = usize::try_from(FILE_LIMIT).unwrap() / line.len() + 1;
         let text = line.repeat(count);
         logs.create(&path).unwrap().copy(text.as_slice(), tokio::io::empty()).await;
-        assert!(put_aside(&path).exists());
+        assert!(rotated_path(&path).exists());
         let mut stream = read(&path, &LogOptions::default(), None).unwrap();
         let mut length = 0;
         while let Some(chunk) = stream.next().await {

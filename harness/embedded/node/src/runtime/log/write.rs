@@ -1,4 +1,4 @@
-//! From a container's pipes to its log file, and word of it to those who follow.
+//! Writes a container's output to its log file and notifies followers.
 
 use std::collections::HashMap;
 use std::fs::{self, File, OpenOptions};
@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::watch;
 
 use super::line::{encode, split};
-use super::{FILE_LIMIT, put_aside};
+use super::{FILE_LIMIT, rotated_path};
 
 /// The logs that are being written, so that readers can wait for more.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,7 @@ impl Logs {
         Ok(Sink { state: Arc::new(state) })
     }
 
-    /// Changes at every write and closes with the log; `None` when nobody writes to it.
+    /// A channel that changes on every write and closes with the log; `None` if the log has no writer.
     pub fn follow(&self, path: &Path) -> Option<watch::Receiver<()>> {
         Some(self.open.lock().get(path)?.subscribe())
     }
@@ -50,7 +50,7 @@ pub struct Sink {
 struct SinkState {
     logs: Logs,
     path: PathBuf,
-    /// With its size.
+    /// The log file and its size.
     file: Mutex<(File, u64)>,
 }
 
@@ -108,7 +108,7 @@ impl Sink {
         file.write_all(bytes)?;
         *size += bytes.len() as u64;
         if *size > FILE_LIMIT {
-            fs::rename(path, put_aside(path))?;
+            fs::rename(path, rotated_path(path))?;
             (*file, *size) = (append(path)?, 0);
         }
         if let Some(followers) = self.state.logs.open.lock().get(path) {

@@ -1,4 +1,4 @@
-//! What is done to a pod on purpose: containers held down, nodes frozen or off.
+//! Faults in a pod's worker: containers held down, nodes frozen or powered off.
 
 use embedded_apimachinery::object;
 use tokio::sync::oneshot;
@@ -8,7 +8,7 @@ use super::slot::Slot;
 use super::worker::Worker;
 
 impl Worker {
-    /// Kills a container and keeps it down; the reply comes with its end.
+    /// Kills a container and keeps it down; replies once it has exited.
     pub(super) async fn hold(&mut self, container: String, done: oneshot::Sender<Result<(), String>>) {
         let Some(slot) = self.slots.iter_mut().find(|slot| slot.name == container) else {
             let _ = done.send(Err(format!("pod {} has no container {container}", object::name(&self.pod))));
@@ -38,7 +38,7 @@ impl Worker {
         let _ = done.send(result);
     }
 
-    /// A container that was just being started when its node froze stands still as the others do.
+    /// Freezes a container that was being started while its node was frozen.
     pub(super) async fn keep_still(&self, id: &str) {
         if self.node.power.phase() != Phase::Frozen {
             return;
@@ -54,8 +54,8 @@ impl Worker {
         }
     }
 
-    /// The machine is off: nothing runs any more, and only what a disk keeps is left of the pod. Its address stays taken
-    /// until the machine is back, so that whoever writes to it hears nothing.
+    /// Handles a power loss: kills the pod's containers and keeps only its on-disk state. Its address stays allocated
+    /// until the node is back, so that packets to it get no response.
     pub(super) async fn lose_power(mut self) {
         for (_, probe) in self.probes.drain() {
             probe.abort();
