@@ -1,6 +1,6 @@
-//! A running embedded cluster, and what only its nodes can do.
+//! A running embedded cluster and its node-level operations.
 
-use super::{ENDED_WITHIN, RESERVED_NODE, silence, trouble};
+use super::{ENDED_WITHIN, RESERVED_NODE, convert_error, silence};
 use async_trait::async_trait;
 use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
@@ -17,8 +17,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// A request to a node concerns processes of this machine; it is done at once or not at all.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+/// Timeout for admin requests. They act on local processes, so they complete quickly or not at all.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running embedded cluster.
 pub struct Running {
@@ -26,10 +26,10 @@ pub struct Running {
     pub access: Access,
     pub workers: Vec<String>,
     pub outside: Vec<OutsideHost>,
-    /// There when this process launched it.
+    /// Set if this process launched the cluster.
     pub handle: Mutex<Option<Handle>>,
     pub state_dir: PathBuf,
-    /// Whether nothing is late that is on real clusters.
+    /// Whether the simulated delays of real clusters are disabled.
     pub is_ideal: bool,
 }
 
@@ -48,10 +48,13 @@ impl Running {
     }
 }
 
-/// Waits for the cluster's server, but not forever.
-async fn answered<T>(doing: String, request: impl Future<Output = gauntlet_embedded::Result<T>>) -> Result<T, Error> {
-    match tokio::time::timeout(ANSWERS_WITHIN, request).await {
-        Ok(reply) => reply.map_err(|error| trouble(error).doing(doing)),
+/// Awaits a request to the cluster's server, with a timeout.
+async fn with_timeout<T>(
+    doing: String,
+    request: impl Future<Output = gauntlet_embedded::Result<T>>,
+) -> Result<T, Error> {
+    match tokio::time::timeout(REQUEST_TIMEOUT, request).await {
+        Ok(reply) => reply.map_err(|error| convert_error(error).doing(doing)),
         Err(_) => Err(Error::harness(format!("{doing}: the cluster does not answer"))),
     }
 }
@@ -64,34 +67,34 @@ fn container_id(namespace: &str, pod: &str, container: &str) -> ContainerId {
 impl Containers for Running {
     async fn hold(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let doing = format!("cannot hold {namespace}/{pod} {container}");
-        answered(doing, self.admin().hold_container(container_id(namespace, pod, container))).await
+        with_timeout(doing, self.admin().hold_container(container_id(namespace, pod, container))).await
     }
 
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let doing = format!("cannot release {namespace}/{pod} {container}");
-        answered(doing, self.admin().release_container(container_id(namespace, pod, container))).await
+        with_timeout(doing, self.admin().release_container(container_id(namespace, pod, container))).await
     }
 }
 
 #[async_trait]
 impl Traffic for Running {
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error> {
-        answered(format!("cannot {fault}"), self.admin().disturb_network(id, fault)).await
+        with_timeout(format!("cannot {fault}"), self.admin().disturb_network(id, fault)).await
     }
 
     async fn restore(&self, id: &str) -> Result<(), Error> {
-        answered(format!("cannot restore traffic ({id})"), self.admin().restore_network(id)).await
+        with_timeout(format!("cannot restore traffic ({id})"), self.admin().restore_network(id)).await
     }
 
     async fn counters(&self, id: &str) -> Result<Counters, Error> {
-        answered(format!("cannot read the counters of fault {id}"), self.admin().network_counters(id)).await
+        with_timeout(format!("cannot read the counters of fault {id}"), self.admin().network_counters(id)).await
     }
 
     async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<Dialled, Error> {
         let doing = format!("cannot dial {to} from {namespace}/{pod}");
         let within_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
         let dial = Dial { namespace: namespace.to_owned(), pod: pod.to_owned(), to, within_ms };
-        Ok(match answered(doing, self.admin().dial(dial)).await? {
+        Ok(match with_timeout(doing, self.admin().dial(dial)).await? {
             DialResult::Open => Dialled::Open,
             DialResult::Refused => Dialled::Refused,
             DialResult::Timeout => Dialled::Timeout,
@@ -102,34 +105,34 @@ impl Traffic for Running {
 #[async_trait]
 impl NodeLifecycle for Running {
     async fn stop(&self, node: &str) -> Result<(), Error> {
-        answered(format!("cannot stop {node}"), self.admin().stop_node(node)).await
+        with_timeout(format!("cannot stop {node}"), self.admin().stop_node(node)).await
     }
 
     async fn freeze(&self, node: &str) -> Result<(), Error> {
-        answered(format!("cannot freeze {node}"), self.admin().freeze_node(node)).await
+        with_timeout(format!("cannot freeze {node}"), self.admin().freeze_node(node)).await
     }
 
     async fn disconnect(&self, node: &str) -> Result<(), Error> {
-        answered(format!("cannot disconnect {node}"), self.admin().disconnect_node(node)).await
+        with_timeout(format!("cannot disconnect {node}"), self.admin().disconnect_node(node)).await
     }
 
     async fn bring_back(&self, node: &str) -> Result<(), Error> {
-        answered(format!("cannot bring back {node}"), self.admin().return_node(node)).await
+        with_timeout(format!("cannot bring back {node}"), self.admin().return_node(node)).await
     }
 }
 
 #[async_trait]
 impl ApiLifecycle for Running {
     async fn stop_scheduler(&self) -> Result<(), Error> {
-        answered("cannot stop the scheduler".to_owned(), self.admin().stop_scheduler()).await
+        with_timeout("cannot stop the scheduler".to_owned(), self.admin().stop_scheduler()).await
     }
 
     async fn stop_api(&self) -> Result<(), Error> {
-        answered("cannot stop the API server".to_owned(), self.admin().stop_api()).await
+        with_timeout("cannot stop the API server".to_owned(), self.admin().stop_api()).await
     }
 
     async fn start_api(&self) -> Result<(), Error> {
-        answered("cannot start the API server".to_owned(), self.admin().start_api()).await
+        with_timeout("cannot start the API server".to_owned(), self.admin().start_api()).await
     }
 }
 
@@ -143,11 +146,11 @@ impl PodLoad for Running {
         percent: u32,
     ) -> Result<(), Error> {
         let load = Load { namespace: namespace.to_owned(), labels: labels.clone(), percent };
-        answered(format!("cannot put load on pods of {namespace}"), self.admin().load_pods(id, load)).await
+        with_timeout(format!("cannot put load on pods of {namespace}"), self.admin().load_pods(id, load)).await
     }
 
     async fn unload(&self, id: &str) -> Result<(), Error> {
-        answered(format!("cannot take a load off pods ({id})"), self.admin().unload_pods(id)).await
+        with_timeout(format!("cannot take a load off pods ({id})"), self.admin().unload_pods(id)).await
     }
 }
 
@@ -180,9 +183,9 @@ impl Cluster for Running {
     }
 
     async fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
-        let doing = format!("cannot hear what was late for {namespace}/{pod}");
-        // They explain a failure, and decide nothing: without them it is told all the same.
-        let met = answered(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
+        let doing = format!("cannot read the simulated delays of {namespace}/{pod}");
+        // Delays only explain a failure, so it is still reported if they cannot be read.
+        let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
         met.into_iter().map(delay).collect()
     }
 
@@ -222,15 +225,15 @@ impl Cluster for Running {
         let admin = self.admin();
         let gone = async {
             if admin.ended().await.is_err() {
-                // Then requests will tell, a little later.
+                // Later requests will detect the termination.
                 std::future::pending::<()>().await;
             }
         };
-        // A refusal is an answer, too.
+        // An error also counts as a response.
         let ask = || async { drop(admin.info().await) };
         tokio::select! {
-            () = gone => Error::harness("the server of the embedded cluster has ended")
-                .hint("see whether something killed it: journalctl -k"),
+            () = gone => Error::harness("the server of the embedded cluster has exited")
+                .hint("check whether something killed it: journalctl -k"),
             () = silence::lasting(ask, progress) => silence::error(),
         }
     }
@@ -244,7 +247,7 @@ impl Cluster for Running {
         let doing = "cannot read the rules of the cluster's network".to_owned();
         Diagnostics {
             log: tokio::fs::read_to_string(paths.log()).await.ok(),
-            network_rules: Some(answered(doing, self.admin().network_rules()).await),
+            network_rules: Some(with_timeout(doing, self.admin().network_rules()).await),
         }
     }
 
@@ -253,7 +256,7 @@ impl Cluster for Running {
         let remove = || gauntlet_embedded::stop(&self.state_dir, &self.info.id, ENDED_WITHIN);
         let stopped = match launched {
             Some(handle) => match handle.stop(ENDED_WITHIN).await {
-                // Its supervisor has cleaned up after it, unless it was killed too.
+                // The supervisor has cleaned up, unless it was killed too.
                 Err(gauntlet_embedded::Error::Died { .. }) => remove().await,
                 stopped => stopped,
             },
@@ -261,7 +264,7 @@ impl Cluster for Running {
         };
         match stopped {
             Ok(()) | Err(gauntlet_embedded::Error::Unknown { .. }) => Ok(()),
-            Err(error) => Err(trouble(error)),
+            Err(error) => Err(convert_error(error)),
         }
     }
 }
@@ -274,10 +277,10 @@ fn delay(met: gauntlet_embedded::Delay) -> Delay {
     Delay { kind, of: met.of, us: met.ms.saturating_mul(1000) }
 }
 
-/// What is not judged where nothing enforces limits.
+/// The remark for a cluster that cannot enforce resource limits.
 fn not_enforced(enforces_limits: bool) -> Option<String> {
-    let unlimited = "no control group can be written here: limits of CPU, memory and processes are not enforced, and no \
-                     container is killed for want of memory";
+    let unlimited = "no writable cgroup: CPU, memory and PID limits are not enforced, and no \
+                     container is OOM-killed";
     (!enforces_limits).then(|| unlimited.to_owned())
 }
 
@@ -287,8 +290,8 @@ mod tests {
 
     #[test]
     fn a_run_without_control_groups_names_what_it_does_not_judge() {
-        let told = not_enforced(false).unwrap();
-        assert!(told.contains("limits of CPU, memory and processes are not enforced"), "{told}");
+        let remark = not_enforced(false).unwrap();
+        assert!(remark.contains("CPU, memory and PID limits are not enforced"), "{remark}");
         assert_eq!(not_enforced(true), None);
     }
 }

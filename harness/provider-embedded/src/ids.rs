@@ -1,4 +1,5 @@
-//! Ids of users and groups that pods need: clusters of an ordinary user have few of them, and are told which.
+//! User and group ids that pods need. Rootless clusters can map only a limited number, so they are configured
+//! explicitly.
 
 use gauntlet_cluster::images::{containers, pod_spec_path};
 use gauntlet_core::Error;
@@ -6,21 +7,22 @@ use gauntlet_embedded::{Config, preflight};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Above this an id has to be asked for, see [`Config::ids`].
+/// Ids above this must be requested, see [`Config::ids`].
 const USUAL: u32 = 65_535;
 
-/// What stands in lines that name a user or a group, such as `chown 100000 /data`, `PUID=100000` and `setpriv --reuid 100000`.
+/// Keywords of lines that name a user or group, such as `chown 100000 /data`, `PUID=100000` and `setpriv --reuid
+/// 100000`.
 const NAMING: [&str; 10] =
     ["uid", "gid", "chown", "chgrp", "gosu", "su-exec", "adduser", "addgroup", "useradd", "groupadd"];
 
-/// Tells the cluster which ids its pods need.
+/// Configures the ids that the cluster's pods need.
 ///
 /// # Errors
-/// It cannot have all that their security contexts ask for.
+/// The cluster cannot map all ids that the security contexts request.
 pub fn give(config: &mut Config, objects: &[Value]) -> Result<(), Error> {
     let ids = objects.iter().flat_map(asked).filter_map(|(_, id)| u32::try_from(id).ok());
     let asked: BTreeSet<u32> = ids.collect();
-    // What scripts change to nobody declares, and a number that is no id does no harm.
+    // Ids that scripts switch to are not declared. Mapping a number that is not an id has no effect.
     config.ids = asked.iter().copied().chain(objects.iter().flat_map(named)).collect();
     if preflight::has_ids(config) {
         return Ok(());
@@ -32,7 +34,7 @@ pub fn give(config: &mut Config, objects: &[Value]) -> Result<(), Error> {
     beyond(objects, preflight::highest_ids()).map_or(Ok(()), Err)
 }
 
-/// Higher ids that commands, variables and ConfigMaps name.
+/// Ids above [`USUAL`] that appear in commands, environment variables and ConfigMaps.
 fn named(object: &Value) -> BTreeSet<u32> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let of_container = |container: &Value| {
@@ -52,13 +54,13 @@ fn named_in(text: &str) -> BTreeSet<u32> {
         let line = line.to_lowercase();
         NAMING.iter().any(|word| line.contains(word))
     };
-    // Digits within a word are a part of some other name.
+    // Digits within a word are part of a name, not an id.
     let words = text.lines().filter(names_one).flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric()));
     let ids = words.filter_map(|word| word.parse::<u32>().ok());
     ids.filter(|id| *id > USUAL && i32::try_from(*id).is_ok()).collect()
 }
 
-/// The first id that no container can have where those of users and of groups end at `highest`.
+/// An error for the first id above `highest`, which holds the maximum user and group id.
 fn beyond(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
     let [highest_user, highest_group] = highest;
     objects.iter().find_map(|object| {
@@ -69,16 +71,14 @@ fn beyond(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
         let (field, id, of, highest) = asked.find(|(_, id, _, highest)| id > highest)?;
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let kind = object["kind"].as_str().unwrap_or_default();
-        let message =
-            format!("{kind} {name} has {field} {id}, but {of} ids end at {highest} here, with too few to spare");
-        Some(
-            Error::harness(message)
-                .hint("run it as the machine's root, or use a cluster that has them: --cluster kind"),
-        )
+        let message = format!(
+            "{kind} {name} has {field} {id}, but {of} ids end at {highest} here, and too few are free to map it"
+        );
+        Some(Error::harness(message).hint("run as root on the host, or use a cluster that has them: --cluster kind"))
     })
 }
 
-/// The ids with which an object's pods run, each with the field that has it.
+/// The ids that an object's pods run with, each with its field name.
 fn asked(object: &Value) -> Vec<(&'static str, u64)> {
     let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let of_pod = &spec["securityContext"];
@@ -100,7 +100,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn ids_that_programs_change_to_are_found_where_they_are_named() {
+    fn ids_are_found_in_commands_variables_and_config_maps() {
         for (text, expected) in [
             ("chown -R 100000:1000650000 /data", &[100_000, 1_000_650_000][..]),
             ("PUID=100000", &[100_000]),
@@ -124,7 +124,7 @@ mod tests {
             (json!({"runAsUser": 70000}), json!({}), Some("runAsUser 70000, but user ids end at 65535")),
             (json!({}), json!({"runAsUser": 65536}), Some("runAsUser 65536, but user ids end at 65535")),
             (json!({"runAsUser": 65535}), json!({}), None),
-            // The container's own counts.
+            // The container's value takes precedence.
             (json!({"runAsUser": 70000}), json!({"runAsUser": 1000}), None),
             (json!({"runAsGroup": 70000}), json!({}), Some("runAsGroup 70000, but group ids end at 69999")),
             (json!({"fsGroup": 70000}), json!({}), Some("fsGroup 70000, but group ids end at 69999")),

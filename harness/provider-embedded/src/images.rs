@@ -1,4 +1,4 @@
-//! What runs under the names of a system's images on an embedded cluster, which pulls none.
+//! Image recipes for a system's images. The embedded cluster pulls no images.
 
 use super::nearest;
 use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener, without_tag};
@@ -7,7 +7,7 @@ use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_embedded::{ImageRecipe, RecipeFile};
 use std::path::Path;
 
-/// Recipes for the system's images and for the tools that our own images are.
+/// Recipes for the system's images and for Gauntlet's own tool images.
 pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Error> {
     let runs = |name: &str, arguments: Vec<String>| ImageRecipe {
         images: vec![format!("{name}:*")],
@@ -19,8 +19,8 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
     let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
     let mut recipes = vec![
         ImageRecipe { is_on_nodes: true, ..agent(without_tag(AGENT_IMAGE)) },
-        // Its scripts call `nats`: this program, which knows itself by that name. It has a folder of its own, since no
-        // file can be put among the host's, which are mounted read-only.
+        // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own folder, because
+        // the host's folders are mounted read-only.
         ImageRecipe {
             entrypoint: vec![],
             cmd: vec!["sh".to_owned()],
@@ -49,7 +49,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
             ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
             ImageSource::Image(real) => {
                 return Err(Error::input(format!(
-                    "the contract wants the image {real} for {}, which the embedded cluster cannot pull",
+                    "the contract requires the image {real} for {}, which the embedded cluster cannot pull",
                     image.name.value
                 ))
                 .hint("name a stand-in, or use a cluster that pulls images"));
@@ -90,8 +90,8 @@ mod tests {
     }
 
     #[test]
-    fn an_image_that_would_have_to_be_pulled_is_bad_input() {
-        let trouble = recipes(&images("{image: example.com/gateway:v1}"), Path::new("/p")).unwrap_err();
-        assert!(trouble.message.contains("example.com/gateway:v1"), "{trouble}");
+    fn an_image_that_must_be_pulled_is_invalid_input() {
+        let error = recipes(&images("{image: example.com/gateway:v1}"), Path::new("/p")).unwrap_err();
+        assert!(error.message.contains("example.com/gateway:v1"), "{error}");
     }
 }

@@ -1,11 +1,11 @@
-//! The provider `embedded`: clusters of the Kubernetes that Gauntlet brings along, the default.
+//! The default provider, `embedded`: clusters of Gauntlet's built-in Kubernetes.
 //!
-//! - [`cluster`]: a running one, with what only its nodes can do
-//! - [`ids`]: user and group ids that its pods need
-//! - [`images`]: what runs under the names of a system's images
+//! - [`cluster`]: a running cluster and its node-level operations
+//! - [`ids`]: user and group ids that pods need
+//! - [`images`]: image recipes for a system's images
 //! - [`nearest`]: programs in place of others that speak the same protocol
-//! - [`silence`]: notices that its server hangs
-//! - [`room`]: how much its nodes claim to have
+//! - [`silence`]: detects a hung cluster server
+//! - [`room`]: the capacity that nodes advertise
 //!
 //! Only the program and tests depend on this crate, so that a change of the embedded Kubernetes rebuilds nothing else.
 
@@ -33,44 +33,48 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// What Kubernetes' API knows without a cluster: which kinds live in namespaces, and what it says to objects that it would refuse.
+/// API validation without a cluster: which kinds are namespaced, and the errors for objects that the API server would
+/// reject.
 pub use gauntlet_embedded::refusals;
 /// Programs that launch such clusters call it first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
 
-/// How long a cluster may take until its API answers. It takes about a second; a loaded machine takes longer.
+/// Timeout for a new cluster's API to respond. It takes about a second, or longer on a loaded machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// How long a cluster may take to end: its pods are killed, not asked.
+/// Timeout for stopping a cluster. Its pods are killed without a grace period.
 const ENDED_WITHIN: Duration = Duration::from_secs(60);
 
-/// More clusters than this at once only wait for each other's disk.
+/// Maximum number of concurrent clusters. More would only contend for the disk.
 const MOST_AT_ONCE: usize = 8;
 
-/// Processors that a cluster keeps busy whose stores have clients. More clusters at once take as long together, and each is
-/// slower than its promises allow for.
+/// CPUs that one cluster uses while its stores are under load. More concurrent clusters would not finish sooner, and
+/// each would be slower than its promises allow.
 const BUSY_PROCESSORS: usize = 2;
 
-/// How many clusters this machine can have at once. Where clients only ask Services, scenarios mostly wait.
+/// How many clusters this machine can run concurrently. Without stores, clients only probe Services and scenarios
+/// mostly wait.
 pub fn clusters_at_once(with_stores: bool) -> usize {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     (processors / if with_stores { BUSY_PROCESSORS } else { 1 }).clamp(1, MOST_AT_ONCE)
 }
 
-/// Between two changes of the rules of Services: what kube-proxy has as `minSyncPeriod` where nobody chooses.
+/// Minimum interval between updates of Service rules: kube-proxy's default `minSyncPeriod`.
 const MIN_SYNC_PERIOD_SECONDS: u32 = 1;
 
-/// Until NetworkPolicies admit a pod that has started, at most: measured with kube-router.
+/// Maximum delay until NetworkPolicies admit a newly started pod, as measured with kube-router.
 const PEER_DELAY_MILLISECONDS: u32 = 1200;
 
-/// An image of usual size takes from half a second to this, and most take less than two seconds. Whole systems are to start within a minute.
+/// Maximum image pull time. A typical image takes at least half a second, and most take less than two. Whole systems
+/// should start within a minute.
 const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 
-/// From a pod's binding until its node begins with it, at most. On Kubernetes 1.34 with containerd, containers whose image was there wrote
-/// their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
+/// Maximum delay from a pod's binding until the kubelet starts it. On Kubernetes 1.34 with containerd, containers with
+/// a cached image wrote their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
 const POD_START_MILLISECONDS: u32 = 1000;
 
-/// CoreDNS's default for the names of a cluster, which K3s and EKS leave as it is. Some clusters have 30 s, and recent ones of kubeadm none.
+/// CoreDNS's default TTL for cluster names, which K3s and EKS keep. Some clusters use 30 s, and recent kubeadm clusters
+/// do not cache.
 const DNS_CACHE_SECONDS: u32 = 5;
 
 /// `namespaceDeletionGracePeriod` of Kubernetes' namespace controller.
@@ -83,7 +87,7 @@ const RESERVED_NODE: &str = "control-plane";
 #[derive(Debug, Clone)]
 pub struct Embedded {
     pub state_dir: PathBuf,
-    /// Pods may be given this machine's files and devices.
+    /// Whether pods may access this machine's files and devices.
     pub host_access: bool,
     /// Whether Services, NetworkPolicies and DNS follow the pods at once, and all images are on all nodes.
     pub ideal: bool,
@@ -127,7 +131,7 @@ impl Provider for Embedded {
 
     async fn check(&self) -> Result<(), Error> {
         let config = Config { state_dir: self.state_dir.clone(), ..Config::new("check", 1) };
-        gauntlet_embedded::preflight::check(&config).map_err(trouble)
+        gauntlet_embedded::preflight::check(&config).map_err(convert_error)
     }
 
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
@@ -138,7 +142,8 @@ impl Provider for Embedded {
         config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
         config.state_dir.clone_from(&self.state_dir);
         config.detached = wanted.detached;
-        // People use clusters that stay. A run would only wait for its own namespaces.
+        // Only detached clusters, which people use, get the grace period. In a run it would only delay namespace
+        // deletion.
         config.namespace_grace_seconds = if wanted.detached { NAMESPACE_GRACE_SECONDS } else { 0 };
         config.port = wanted.port;
         config.host_access = self.host_access;
@@ -153,15 +158,15 @@ impl Provider for Embedded {
         config.zones = true;
         config.metrics = true;
         config.images = images::recipes(&wanted.images, &program)?;
-        gauntlet_embedded::preflight::check(&config).map_err(trouble)?;
+        gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
         ids::give(&mut config, &wanted.objects)?;
-        let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(trouble)?;
+        let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(convert_error)?;
         let info = handle.info().clone();
         let access = match Access::from_kubeconfig(&info.kubeconfig).await {
             Ok(access) => access,
-            Err(trouble) => {
+            Err(failure) => {
                 self.discard(&wanted.id).await?;
-                return Err(trouble);
+                return Err(failure);
             }
         };
         Ok(Box::new(Running { handle: Mutex::new(Some(handle)), ..self.running(info, access) }))
@@ -172,7 +177,7 @@ impl Provider for Embedded {
     }
 
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error> {
-        let clusters = gauntlet_embedded::list(&self.state_dir).map_err(trouble)?;
+        let clusters = gauntlet_embedded::list(&self.state_dir).map_err(convert_error)?;
         let found = clusters.into_iter().find(|cluster| cluster.id == id).map(|cluster| cluster.status);
         match found {
             Some(ClusterStatus::Running(Some(info))) => {
@@ -180,7 +185,7 @@ impl Provider for Embedded {
                 Ok(Some(Box::new(self.running(info, access))))
             }
             Some(ClusterStatus::Running(None)) => {
-                Err(Error::harness(format!("cluster {id} is only starting")).hint("try again in a moment"))
+                Err(Error::harness(format!("cluster {id} is still starting")).hint("try again in a moment"))
             }
             Some(ClusterStatus::Hidden) => {
                 Err(Error::input(format!("cluster {id} belongs to another user"))
@@ -193,20 +198,20 @@ impl Provider for Embedded {
     async fn discard(&self, id: &str) -> Result<(), Error> {
         match gauntlet_embedded::stop(&self.state_dir, id, ENDED_WITHIN).await {
             Ok(()) | Err(gauntlet_embedded::Error::Unknown { .. }) => Ok(()),
-            Err(error) => Err(trouble(error)),
+            Err(error) => Err(convert_error(error)),
         }
     }
 }
 
-/// API groups of Kubernetes whose objects embedded clusters store without effect. Deployments run without them: they extend the
-/// API or tune its server.
+/// API groups whose objects have no effect on embedded clusters. Deployments run without them: they only extend the API
+/// or tune the API server.
 const WITHOUT_EFFECT: [&str; 4] =
     ["admissionregistration.k8s.io", "apiregistration.k8s.io", "certificates.k8s.io", "flowcontrol.apiserver.k8s.io"];
 
-/// Provisioners that embedded clusters know by their names: volumes that somebody makes by hand, and those that stay on their node.
+/// Provisioners that embedded clusters support by name: manually created volumes and node-local volumes.
 const KNOWN_PROVISIONERS: [&str; 2] = ["kubernetes.io/no-provisioner", gauntlet_embedded::LOCAL_PROVISIONER];
 
-/// Storage comes from whoever runs a cluster: here, from the embedded one.
+/// Replaces a StorageClass's unknown provisioner with the embedded cluster's own.
 fn provision_here(class: &mut Value) {
     if !KNOWN_PROVISIONERS.iter().any(|known| class["provisioner"] == *known) {
         class["provisioner"] = gauntlet_embedded::PROVISIONER.into();
@@ -214,8 +219,8 @@ fn provision_here(class: &mut Value) {
     }
 }
 
-/// Nodes of an embedded cluster share one network, on which a DaemonSet's pods with `hostNetwork` would take each other's ports.
-/// Stand-ins need none of it, so pods that are nothing else get addresses of their own.
+/// Moves pods that consist only of stand-ins from `hostNetwork` to the pod network. Embedded nodes share one network,
+/// on which a DaemonSet's host ports would conflict.
 fn on_pod_network(mut object: Value) -> Value {
     if !containers(&object).all(is_listener) {
         return object;
@@ -250,7 +255,7 @@ impl Embedded {
     /// # Errors
     /// The state directory cannot be read.
     pub fn list(&self) -> Result<Vec<Listed>, Error> {
-        let clusters = gauntlet_embedded::list(&self.state_dir).map_err(trouble)?;
+        let clusters = gauntlet_embedded::list(&self.state_dir).map_err(convert_error)?;
         let state = |status: ClusterStatus| match status {
             ClusterStatus::Running(Some(info)) => format!("running  KUBECONFIG={}", info.kubeconfig.display()),
             ClusterStatus::Running(None) => "starting".to_owned(),
@@ -260,10 +265,10 @@ impl Embedded {
         Ok(clusters.into_iter().map(|cluster| Listed { id: cluster.id, state: state(cluster.status) }).collect())
     }
 
-    /// Removes what dead clusters left; goes on whatever fails. Their ids, and what could not be removed.
+    /// Removes what dead clusters left behind, continuing after errors. Returns their ids and the errors.
     pub fn clean_dead(&self) -> (Vec<String>, Vec<Error>) {
         let (cleaned, errors) = gauntlet_embedded::clean_dead(&self.state_dir);
-        (cleaned, errors.into_iter().map(trouble).collect())
+        (cleaned, errors.into_iter().map(convert_error).collect())
     }
 
     fn running(&self, info: ClusterInfo, access: Access) -> Running {
@@ -274,11 +279,12 @@ impl Embedded {
     }
 }
 
-/// Its remedy becomes a hint; a machine that cannot run a cluster is bad input.
-fn trouble(error: gauntlet_embedded::Error) -> Error {
+/// Converts an error of the embedded cluster. Its remedy becomes a hint; a machine that cannot run a cluster is invalid
+/// input.
+fn convert_error(error: gauntlet_embedded::Error) -> Error {
     let remedy = error.remedy();
     let message = error.to_string();
-    let trouble = match error {
+    let converted = match error {
         gauntlet_embedded::Error::NoUserNamespace { .. }
         | gauntlet_embedded::Error::UserNamespaceForbidden { .. }
         | gauntlet_embedded::Error::MissingProgram { .. }
@@ -289,7 +295,7 @@ fn trouble(error: gauntlet_embedded::Error) -> Error {
         | gauntlet_embedded::Error::Running { .. } => Error::input(message),
         _ => Error::harness(message),
     };
-    remedy.into_iter().fold(trouble, Error::hint)
+    remedy.into_iter().fold(converted, Error::hint)
 }
 
 #[cfg(test)]
@@ -299,11 +305,13 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_machine_that_cannot_run_a_cluster_is_told_what_to_do() {
-        let trouble =
-            trouble(gauntlet_embedded::Error::MissingProgram { program: "nft".into(), package: "nftables".into() });
-        assert_eq!(trouble.exit_code(), gauntlet_core::ExitCode::BadInput);
-        assert_eq!(trouble.hints, ["apt-get install nftables"]);
+    fn a_missing_program_is_invalid_input_with_a_hint() {
+        let error = convert_error(gauntlet_embedded::Error::MissingProgram {
+            program: "nft".into(),
+            package: "nftables".into(),
+        });
+        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
+        assert_eq!(error.hints, ["apt-get install nftables"]);
     }
 
     #[test]
@@ -312,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn an_extension_of_the_api_is_left_out_and_what_runs_beside_it_stays() {
+    fn api_extensions_are_omitted_and_other_objects_kept() {
         let object =
             |version: &str, kind: &str| json!({"apiVersion": version, "kind": kind, "metadata": {"name": "a"}});
         let (settings, policy) = (object("v1", "ConfigMap"), object("networking.k8s.io/v1", "NetworkPolicy"));
@@ -322,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn volumes_that_stay_on_their_node_do_so_here_and_others_follow_their_pods() {
+    fn only_unknown_provisioners_are_replaced() {
         for (provisioner, expected) in [
             ("rancher.io/local-path", "rancher.io/local-path"),
             ("kubernetes.io/no-provisioner", "kubernetes.io/no-provisioner"),
@@ -335,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stand_in_leaves_the_network_of_the_nodes_and_a_real_program_stays() {
+    fn only_stand_ins_are_moved_off_the_host_network() {
         let set = |command: Value| {
             let container = json!({"command": command, "ports": [{"containerPort": 9100, "hostPort": 9100}]});
             json!({"kind": "DaemonSet", "spec": {"template": {"spec": {"hostNetwork": true, "containers": [container]}}}})

@@ -1,13 +1,13 @@
-//! Programs of this machine in place of others that speak the same protocol. Each is started with the options, variables and folders of
-//! the one whose place it takes, so that manifests stay as they are.
+//! Local programs that replace others with the same protocol. Each accepts the options, variables and folders of the
+//! program that it replaces, so manifests need no change.
 
 use gauntlet_core::contract::workload::NearestProgram;
 use gauntlet_embedded::ImageRecipe;
 
-/// Where containers look for programs, which are those of the machine.
+/// The containers' `PATH`, which finds this machine's programs.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// What runs for an image of that name, whatever its tag.
+/// The recipe for all tags of `image`.
 pub fn recipe(program: NearestProgram, image: &str) -> ImageRecipe {
     let (script, working_dir, requires) = match program {
         NearestProgram::RedisForDragonfly => (include_str!("nearest/dragonfly.sh"), "/data", "redis-server"),
@@ -28,7 +28,7 @@ mod tests {
     use super::*;
     use std::process::Command;
 
-    /// What comes of a Dragonfly with these arguments.
+    /// The command line that the wrapper builds from these Dragonfly arguments.
     fn started(arguments: &[&str]) -> String {
         let entrypoint = recipe(NearestProgram::RedisForDragonfly, "image").entrypoint;
         let script = entrypoint[2].replace("exec redis-server", "echo server");
@@ -50,13 +50,13 @@ mod tests {
     }
 
     #[test]
-    fn one_server_does_not_take_the_place_of_several_that_share_their_data() {
+    fn distributed_minio_is_rejected() {
         for volumes in [&["http://minio-{0...3}/data"][..], &["/data{1...4}"], &["/a", "/b"]] {
             let entrypoint = recipe(NearestProgram::SeaweedfsForMinio, "image").entrypoint;
             let mut command = Command::new(&entrypoint[0]);
             let output = command.args(&entrypoint[1..]).arg("server").args(volumes).output().unwrap();
-            let said = String::from_utf8_lossy(&output.stderr);
-            assert!(!output.status.success() && said.contains("cannot have"), "{volumes:?}: {said}");
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            assert!(!output.status.success() && stderr.contains("cannot have"), "{volumes:?}: {stderr}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! How much nodes claim to have. They share this machine, so that it is only what the scheduler reckons with: pods that ask for more than a
-//! node usually has find a place all the same.
+//! The capacity that nodes advertise. All nodes share this machine, so capacity only affects scheduling. It is raised
+//! so that pods with unusually large requests can still be scheduled.
 
 use gauntlet_core::manifests::room::most_requested;
 use gauntlet_embedded::Capacity;
@@ -7,13 +7,13 @@ use serde_json::Value;
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
-/// A pod that asks for more than half of what nodes usually have, in cores and bytes, leaves too little beside it.
+/// Half of the default node capacity, in cores and bytes. A larger request leaves too little for other pods.
 const HALF: Amounts = Amounts { cpu: 4.0, memory: 8.0 * GIB };
 
-/// Who asks for more than large machines have is mistaken, and no node has it.
+/// Requests above the size of large machines are mistakes and stay unschedulable.
 const MOST: Amounts = Amounts { cpu: 512.0, memory: 4096.0 * GIB };
 
-/// So many of the largest pods find a place on one node: autoscalers add some, and drains leave few nodes.
+/// How many of the largest pods fit on one node: autoscalers add pods, and drains leave few nodes.
 const PODS: f64 = 16.0;
 
 /// Cores and bytes.
@@ -24,12 +24,12 @@ pub struct Amounts {
 }
 
 impl Amounts {
-    /// What the largest pods of these objects ask for.
+    /// The largest pod requests among these objects.
     pub fn requested(objects: &[Value]) -> Self {
         Self { cpu: most_requested(objects, "cpu"), memory: most_requested(objects, "memory") }
     }
 
-    /// What this machine has. What it does not tell is taken for enough.
+    /// This machine's resources. Unknown amounts count as unlimited.
     pub fn of_machine() -> Self {
         let cpu = std::thread::available_parallelism().ok().and_then(|count| u32::try_from(count.get()).ok());
         let memory = std::fs::read_to_string("/proc/meminfo").ok().and_then(|text| total_memory(&text));
@@ -37,18 +37,18 @@ impl Amounts {
     }
 }
 
-/// In bytes, from `/proc/meminfo`.
+/// Total memory in bytes, from `/proc/meminfo`.
 fn total_memory(text: &str) -> Option<f64> {
     let line = text.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
     line.trim().strip_suffix("kB")?.trim().parse::<f64>().ok().map(|kib| kib * 1024.0)
 }
 
-/// Whether nodes claim more than usual for a pod that asks for so much.
+/// Whether a request of this size raises the advertised capacity.
 fn is_claimed(asked: f64, half: f64, most: f64) -> bool {
     asked > half && asked <= most
 }
 
-/// What each node claims where the largest pods ask for so much.
+/// The capacity that each node advertises, given the largest pod requests.
 pub fn capacity(asked: Amounts) -> Capacity {
     let mut capacity = Capacity::default();
     let claimed = |asked: f64, most: f64| format!("{:.0}", (asked * PODS).min(most).ceil());
@@ -61,7 +61,7 @@ pub fn capacity(asked: Amounts) -> Capacity {
     capacity
 }
 
-/// What is told where pods start on a machine that has less than they ask for.
+/// The remark for pods that request more than this machine has.
 pub fn shortage(asked: Amounts, machine: Amounts) -> Option<String> {
     let cpu = is_claimed(asked.cpu, HALF.cpu, MOST.cpu) && asked.cpu > machine.cpu;
     let memory = is_claimed(asked.memory, HALF.memory, MOST.memory) && asked.memory > machine.memory;
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_claim_what_the_largest_pods_ask_for_unless_no_machine_has_it() {
+    fn capacity_fits_the_largest_realistic_requests() {
         let usual = Capacity::default();
         for (asked, cpu, memory) in [
             (amounts(0.0, 0.0), "8", "16Gi"),
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_machine_lacks_is_told_in_one_line() {
+    fn a_shortage_is_reported_in_one_line() {
         let machine = amounts(8.0, 24.0);
         for (asked, expected) in [
             (amounts(1.0, 1.0), None),

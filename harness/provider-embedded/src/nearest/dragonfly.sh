@@ -1,4 +1,4 @@
-# A Redis in place of Dragonfly, whose options it is given. Of these it knows some by other names; the others are left out, and named.
+# Runs Redis in place of Dragonfly. Dragonfly options with a Redis equivalent are translated; the others are dropped and logged.
 [ "${1:-}" != dragonfly ] || shift
 case "${1:--}" in
   -*) ;;
@@ -16,7 +16,7 @@ while [ "$count" -gt 0 ]; do
   case "$option" in
     *=*) value=${option#*=} ;;
     *)
-      # Its value is a word of its own where the option has none.
+      # Without `=`, the option's value is the next argument.
       case "${1:--}" in
         -*) ;;
         *) [ "$count" = 0 ] || { value=$1; shift; count=$((count - 1)); } ;;

@@ -40,17 +40,17 @@ cat > "$folder/s3.json" << END
 ]}
 END
 
-# What MinIO tells probes is here an object that everybody may read: they get it once all of the way to the data works.
+# MinIO's health endpoints are publicly readable objects here, so probes succeed once the whole data path works.
 mkdir "$folder/health"
 for name in live ready cluster; do echo ok > "$folder/health/$name"; done
 until weed filer.copy "$folder/health" http://127.0.0.1:8888/buckets/minio/ > /dev/null 2>&1; do sleep 0.2; done &
 
 mkdir -p "$data"
-# Where its master remembers an election, it waits for others. What else it remembers the volumes tell it.
+# A master with saved election state waits for peers. The volumes report the rest of its state.
 weed -logtostderr server -dir="$data" -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.resumeState=false \
   -filer.localSocket="$folder/filer.sock" -s3 -s3.ip.bind=0.0.0.0 -s3.port="$port" -s3.config="$folder/s3.json" \
   -s3.localSocket="$folder/s3.sock" -s3.port.iceberg=0 -s3.port.lance=0 &
 server=$!
-# Asked to end, its parts wait for each other without end. What it has acknowledged is written, so nothing is lost with the process.
+# On SIGTERM its components deadlock. Acknowledged data is already written, so killing the process loses nothing.
 trap 'kill -9 "$server"; exit 0' TERM INT
 wait "$server"
