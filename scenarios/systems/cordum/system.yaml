@@ -43,7 +43,7 @@ promises:
     reference: cordum.md, 1. Base Manifests, Resource Quotas
     overlays: [base, local, production]
   - id: limits
-    says: Containers that ask for nothing get 100m/128Mi and 500m/256Mi
+    says: Containers without requests or limits get 100m/128Mi and 500m/256Mi
     reference: cordum.md, 1. Base Manifests, Resource Quotas
     overlays: [base, local, production]
   - id: secrets
@@ -55,7 +55,7 @@ promises:
     reference: cordum.md, 4. NATS Clustering, Configuration
     overlays: [production]
   - id: nats.durability
-    says: Streams are replicated to all three servers; what was acknowledged stays
+    says: Streams are replicated to all three servers; acknowledged messages are not lost
     reference: cordum.md, 4. NATS Clustering, JetStream Durability
     overlays: [production]
   - id: nats.consensus
@@ -128,7 +128,7 @@ promises:
     reference: cordum.md, 2. Production Overlay, Image tags
     overlays: [production]
   - id: settings
-    says: Every ConfigMap of the table is mounted where it says
+    says: Every ConfigMap of the table is mounted at the listed path
     reference: cordum.md, 1. Base Manifests, ConfigMaps
     overlays: [base, local, production]
   - id: settings.reload
@@ -136,7 +136,7 @@ promises:
     reference: cordum.md, 12. Troubleshooting, Useful Commands
     overlays: [production]
   - id: updates
-    says: Rolling updates replace pods one after the other, and can be taken back
+    says: Rolling updates replace pods one after the other, and can be rolled back
     reference: cordum.md, 11. Upgrade Procedures, Rolling Updates; Rollback
     expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
   - id: helm.values
@@ -153,7 +153,7 @@ promises:
     overlays: [helm]
   # One for each row of the two tables.
   - id: troubleshooting.image
-    says: A missing image shows as ImagePullBackOff, which the right image ends
+    says: A missing image shows as ImagePullBackOff, which the right image fixes
     reference: cordum.md, 12. Troubleshooting, Common Issues
     overlays: [base, local, production]
   - id: troubleshooting.api-key
@@ -163,7 +163,7 @@ promises:
   - id: troubleshooting.scheduler
     says: A scheduler that cannot reach NATS or Redis is in CrashLoopBackOff, until it can
     reference: cordum.md, 12. Troubleshooting, Common Issues
-    # It decides itself whether it ends or waits.
+    # The service may either exit or wait.
     enforcedBy: cordum-scheduler
     overlays: [base, local, production]
   - id: troubleshooting.init-job
@@ -175,7 +175,7 @@ promises:
     reference: cordum.md, 12. Troubleshooting, Common Issues
     overlays: [production]
   - id: troubleshooting.memory
-    says: A memory limit that is too low shows as OOMKilled, which a higher one ends
+    says: A memory limit that is too low shows as OOMKilled, which a higher one fixes
     reference: cordum.md, 12. Troubleshooting, Common Issues
     overlays: [base, local, production]
   - id: troubleshooting.scraping
@@ -295,17 +295,17 @@ security:
     readOnlyRoot: true
     serviceAccount: cordum
     promise: security.hardened
-  # Images of others bring their own users.
+  # Third-party images have their own users.
   - name: unprivileged
     runAsNonRoot: true
     seccomp: RuntimeDefault
     readOnlyRoot: true
     serviceAccount: cordum
-    # All pods use the account, whoever adds them.
+    # All pods use the account, including any added later.
     unlisted: true
     promise: security.token
 
-# What needs the Kubernetes API is to get an account of its own.
+# Workloads that need the Kubernetes API must get their own account.
 access:
   - {account: cordum, namespace: cordum, may: [], promise: security.token, overlays: [base, local, production]}
 
@@ -793,7 +793,7 @@ backups:
     files: redis-{time}.rdb
     keepSuccessful: 2
     keepFailed: 2
-    # The guide's own steps restore nothing (finding 24): these are what does.
+    # The guide's own steps restore nothing (finding 24); these steps work.
     restore:
       - await-ready: {workload: cordum-redis}
       - rerun-job: {job: cordum-redis-cluster-init}
@@ -806,14 +806,15 @@ backups:
     schedule: 0 * * * *
     claim: cordum-backups
     files: nats-{time}/{stream}.snapshot
-    # The guide's own step restores nothing (finding 27): these are what does.
+    # The guide's own step restores nothing (finding 27); these steps work.
     restore:
       - await-ready: {workload: cordum-nats}
       - run-job: {from: cordum-nats-restore, env: {BACKUP: "{time}"}}
     promise: nats.backup
     overlays: [production]
 
-# The guide leaves the steps to another document, which is not judged here (finding 35). These are ours, of deploy/k8s/migrate/README.md.
+# The guide leaves the steps to another document, which is not judged here (finding 35). These are from
+# deploy/k8s/migrate/README.md.
 migrations:
   - from: base
     to: production
@@ -883,7 +884,7 @@ accepted:
   - promise: monitoring
     check: monitoring.scrape/alert-silent
     subject: CordumNATSDown
-    reason: the alert is always on, since NATS has no /metrics (finding 17)
+    reason: the alert always fires, since NATS has no /metrics (finding 17)
     link: https://docs.nats.io/running-a-nats-service/nats_admin/monitoring
   - promise: updates
     check: procedures.printed/overlay-builds
@@ -901,7 +902,7 @@ accepted:
     reason: the job waits for an answer of every node first, which a name without an address never gives (finding 38)
   - promise: troubleshooting.init-partial
     check: troubleshooting.symptoms/symptom-shows
-    reason: redis-cli refuses nodes that know each other before it compares what they say (finding 43)
+    reason: redis-cli refuses nodes that know each other before it compares their configurations (finding 43)
 
 autoscalers:
   - {workload: cordum-api-gateway, min: 2, max: 10, cpuPercent: 70, memoryPercent: 80, promise: scaling, overlays: [production]}
@@ -936,7 +937,7 @@ ingresses:
     promise: ingress.production
     overlays: [production]
 
-# What no other table has a word for. Names of volumes are ours: they tie what is mounted to its ConfigMap.
+# Assertions that fit no other table. Volume names are not from the guide: they link each mount to its ConfigMap.
 objects:
   - kind: Ingress
     name: cordum
@@ -1259,7 +1260,7 @@ procedures:
     promise: settings.reload
     overlays: [production]
 
-# Of both tables. Those that take longest come first, since three are produced at a time; together their pods have room in the quota.
+# Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
 troubleshooting:
   - symptom: CrashLoopBackOff on gateway
     cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
@@ -1353,7 +1354,7 @@ troubleshooting:
     seen: {log: {workload: cordum-redis-cluster-init, has: Could not connect to Redis}}
     promise: troubleshooting.init-connection
     overlays: [production]
-  # A Service that selects no pod has no names for pods, as one that is missing.
+  # A Service that selects no pod has no pod DNS records, like a missing one.
   - symptom: ERR Invalid node address
     cause:
       kind: Service
@@ -1364,7 +1365,7 @@ troubleshooting:
     seen: {log: {workload: cordum-redis-cluster-init, has: Invalid node address}}
     promise: troubleshooting.init-address
     overlays: [production]
-  # What an init leaves that was interrupted: nodes that know each other, and a slot without an owner. The pod gives the slot back when it
+  # The state after an interrupted init: nodes that know each other, and an unassigned slot. The pod reassigns the slot when it
   # is deleted, since the guide's fix does not (finding 43).
   - symptom: ERR Nodes don't agree about configuration
     cause:
@@ -1419,7 +1420,7 @@ steadyState:
   within: 5m
   completedJobs: [cordum-redis-cluster-init]
 
-# The guide names no figures for these. They follow from what it configures: Redis detects a lost master within twice
+# The guide gives no values for these. They follow from what it configures: Redis detects a lost master within twice
 # the node timeout, NATS elects within 4 to 9 seconds, and Redis replicates asynchronously.
 objectives:
   failover:
@@ -1434,7 +1435,7 @@ objectives:
       resume: {elections: 2, plus: 4s, atMost: 30s}
       restore: {elections: 3, plus: 4s, atMost: 40s}
       wholeWithin: 90s
-      # A leader confirms an acknowledgement before the other replicas have it: those of its last moment may be undone.
+      # A leader confirms an acknowledgement before the other replicas have it: the most recent ones may be lost.
       forgottenAcksWithin: 1s
       unavailableAtMost:
         - {of: jobs, window: 30s}

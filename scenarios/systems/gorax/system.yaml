@@ -51,7 +51,7 @@ promises:
     reference: gorax.md, Environments, Production; Scaling, Horizontal Pod Autoscaler
     overlays: [production]
   - id: ingress
-    says: Each environment is reached over TLS at the two domains of its own, with CORS and a limit of the rate
+    says: Each environment is reached over TLS at the two domains of its own, with CORS and a rate limit
     reference: gorax.md, Architecture Overview; Environments; Troubleshooting, Ingress Not Working
   - id: settings
     says: The ConfigMap has the listed settings, and the log level of its environment
@@ -93,7 +93,7 @@ promises:
     reference: gorax.md, Security, Image Security
     overlays: [production]
   - id: updates
-    says: An update rolls out, and can be taken back
+    says: An update rolls out, and can be rolled back
     reference: gorax.md, Maintenance, Updates and Rollouts
     expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
   - id: drain
@@ -113,7 +113,7 @@ promises:
     reference: gorax.md, Troubleshooting, Pods Not Starting
     overlays: [production]
   - id: troubleshooting.pending
-    says: Pods for which no node has enough are Pending
+    says: Pods for which no node has enough resources are Pending
     reference: gorax.md, Troubleshooting, Pods Not Starting
     overlays: [production]
   - id: troubleshooting.database
@@ -121,7 +121,7 @@ promises:
     reference: gorax.md, Troubleshooting, Database Connection Issues
     overlays: [production]
   - id: troubleshooting.memory
-    says: Pods that use more memory than they may have are well again with more resources
+    says: Pods that exceed their memory limit recover with more resources
     reference: gorax.md, Troubleshooting, High Memory/CPU Usage
     overlays: [production]
   - id: troubleshooting.ingress
@@ -207,7 +207,7 @@ security:
     runAsNonRoot: true
     seccomp: RuntimeDefault
     dropCapabilities: [ALL]
-    # The guide gives the account a Role, which is for nothing without a token.
+    # The guide gives the account a Role, which is useless without a token.
     apiToken: true
     promise: pod-security
 
@@ -219,7 +219,8 @@ access:
     promise: rbac
     overlays: [production]
 
-# Ranges of memory and CPU are read as request and limit. The guide names one port of the workers, so their health is asked there.
+# Ranges of memory and CPU are read as request and limit. The guide names one port of the workers, so their health is probed
+# there.
 workloads:
   - name: dev-gorax-api
     kind: Deployment
@@ -303,7 +304,7 @@ workloads:
     overlays: [production]
     replicas: 1
     promise: migrations
-  # The database is somebody else's: it has to be there, and nothing is promised of it.
+  # The database is external: it must exist, but nothing is promised about it.
   - name: postgres
     kind: StatefulSet
     namespace: gorax-dev
@@ -416,7 +417,7 @@ stores:
     password: {secret: postgres, key: POSTGRES_PASSWORD, inManifests: true}
     overlays: [production]
 
-# `db-max-open-conns` of the guide's ConfigMap: pods have it as a file, where no variable tells it.
+# `db-max-open-conns` of the guide's ConfigMap: pods have it as a file, not as an environment variable.
 connections:
   - store: postgres
     pools:
@@ -438,7 +439,7 @@ pipelines:
     promise: workflows
     overlays: [production]
 
-# What no other table has a word for.
+# Assertions that fit no other table.
 objects:
   - kind: Ingress
     name: prod-gorax-ingress
@@ -634,8 +635,8 @@ autoscalers:
   - {workload: prod-gorax-api, min: 3, max: 20, cpuPercent: 70, memoryPercent: 80, promise: scaling.production, overlays: [production]}
   - {workload: prod-gorax-worker, min: 3, max: 30, cpuPercent: 75, memoryPercent: 85, promise: scaling.production, overlays: [production]}
 
-# A domain of its own for the API and one for webhooks, both of which the API service takes in. The overview has CORS, and a limit
-# of the rate without a figure.
+# A domain of its own for the API and one for webhooks, both of which the API service takes in. The overview has CORS, and a
+# rate limit without a value.
 ingresses:
   - name: dev-gorax-ingress
     host: api.dev.gorax.io
@@ -809,7 +810,7 @@ steadyState:
   within: 5m
   completedJobs: [gorax-migration]
 
-# The guide has no figure for how long a node may take to be emptied.
+# The guide has no time limit for a node drain.
 objectives:
   drain:
     within: 5m

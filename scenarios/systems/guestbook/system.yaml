@@ -16,7 +16,7 @@ overlays:
 
 promises:
   - id: leader
-    says: One Redis takes in what guests write
+    says: One Redis accepts the guests' writes
     reference: Creating the Redis leader Service
     at: creating-the-redis-leader-service
   - id: entries
@@ -135,7 +135,7 @@ objects:
     absent: true
     promise: inside
 
-# The tutorial has no figures.
+# The tutorial has no limits.
 endpoints:
   - {name: redis-leader, unavailableAtMost: 10s, promise: availability}
 objectives:

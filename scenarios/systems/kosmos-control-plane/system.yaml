@@ -10,8 +10,8 @@ overlays:
     rendered: rendered/etcd.yaml
     default: true
     remark: >-
-      three etcd servers in pods stand in for those in the control plane: what is said here is said of etcd and of this procedure,
-      not of K3s
+      three etcd servers in pods stand in for those in the control plane: the results apply to etcd and to this procedure,
+      not to K3s
 
 promises:
   - id: members
@@ -83,5 +83,5 @@ backups:
 steadyState:
   within: 3m
 
-# The document has no figure for what the loss of a server may cost.
+# The document sets no limit on the impact of losing a server.
 objectives: {}

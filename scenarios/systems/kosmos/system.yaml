@@ -32,13 +32,13 @@ promises:
     reference: kosmos.md, Deployment Strategies, Rolling Update
     overlays: [production, printed, staging]
   - id: health
-    says: Athena, PostgreSQL, Dragonfly and NATS are asked whether they are ready, each in its way
+    says: Athena, PostgreSQL, Dragonfly and NATS each have their own readiness probe
     reference: kosmos.md, Health Checks, Liveness and Readiness Probes
   - id: credentials
     says: Zeus has the host and the password of PostgreSQL from the Secret kosmos-db-credentials
     reference: kosmos.md, Deployment Strategies, Rolling Update
   - id: account
-    says: Zeus runs as kosmos-agent and may ask the Kubernetes API
+    says: Zeus runs as kosmos-agent and may call the Kubernetes API
     reference: kosmos.md, RBAC Configuration, Service Accounts
   - id: quota.core
     says: Agents together keep to 8 CPUs, 16Gi and 50 pods
@@ -47,7 +47,7 @@ promises:
     says: Databases keep to 4 CPUs and 12Gi, observability to 2 and 4Gi, the edge to 1 and 2Gi
     reference: kosmos.md, Namespace Organization, Namespace Purpose Matrix
   - id: limits
-    says: Agents that ask for nothing get 100m/128Mi and 500m/512Mi
+    says: Agents without requests or limits get 100m/128Mi and 500m/512Mi
     reference: kosmos.md, Resource Quotas, Default Limit Ranges
   - id: network
     says: Only KOSMOS reaches the databases, which reach DNS alone; agents are reached by Traefik and Prometheus, observability by all
@@ -61,10 +61,10 @@ promises:
     reference: "kosmos.md, Monitoring Integration, Prometheus ServiceMonitor; Key Metrics to Monitor"
     overlays: [production, printed]
   - id: health.liveness
-    says: The same probes decide about restarts, first asked after 10 to 45 s
+    says: The same probes decide about restarts, with initial delays of 10 to 45 s
     reference: kosmos.md, Health Checks, Liveness and Readiness Probes
   - id: health.startup
-    says: What starts slowly has 300 s to do so
+    says: Slow-starting containers have 300 s to start
     reference: kosmos.md, Health Checks, Startup Probes for Slow Starts
   - id: limits.bounds
     says: No container of an agent has less than 50m and 64Mi or more than 2 CPUs and 4Gi
@@ -78,7 +78,7 @@ promises:
   - id: edge
     says: The API is reached over HTTPS by its host name, at 100 requests a second, from one origin
     reference: kosmos.md, Ingress Configuration, Traefik IngressRoute
-    # What Traefik does with the route is tried by one of ours. The deployment's own is a stand-in.
+    # The route is tested with a Traefik that Gauntlet starts. The deployment's own is a stand-in.
     enforcedBy: Traefik
     overlays: [production, printed, canary]
   - id: rolling.update
@@ -434,7 +434,7 @@ stores:
     port: 5432
     endpoints: ["postgres.kosmos-db.svc:5432"]
     password: {secret: postgres-credentials, key: password, inManifests: true}
-  # Its manifests are ours and give it no volume: the document says nothing of what it keeps.
+  # Its manifests were written here and have no volume: the document does not say what it persists.
   - name: dragonfly
     kind: {redis: {appendOnly: false}}
     workload: dragonfly
@@ -454,7 +454,7 @@ pipelines:
     doneWithin: 30s
     overlays: [production, staging]
 
-# What no other table has a word for.
+# Assertions that fit no other table.
 objects:
   - kind: StatefulSet
     name: nats
@@ -645,7 +645,7 @@ quotas:
       services: "20"
       persistentvolumeclaims: "10"
     promise: quota.core
-  # The table gives two figures for each namespace; for kosmos-core they are those of the limits. The names are ours.
+  # The table gives two values for each namespace; for kosmos-core they are the limits. The names were chosen here.
   - name: kosmos-db-quota
     namespace: kosmos-db
     hard: {limits.cpu: "4", limits.memory: 12Gi}
@@ -664,7 +664,7 @@ limits:
     default: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     promise: limits
 
-# Nodes are those of whoever deploys it: what can be told is whether everything fits on three of this size.
+# Nodes depend on the installation: this only checks that everything fits on three of this size.
 nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes}
 
 # Findings of FINDINGS.md.
@@ -691,7 +691,7 @@ monitoring:
   # One ServiceMonitor finds all agents by a label of their Services; Zeus stands for them.
   targets:
     - {name: kosmos-agents, workload: zeus-orchestrator, portName: metrics, port: 8000, path: /metrics, interval: 30s}
-  # The document has metrics, thresholds and severities; names are ours.
+  # The document has metrics, thresholds and severities; the names were chosen here.
   alerts:
     - {name: KosmosPodFailed, expression: 'kube_pod_status_phase{phase="Failed"} > 0', severity: critical, for: 5m}
     - {name: KosmosReplicasUnavailable, expression: kube_deployment_status_replicas_unavailable > 0, severity: warning, for: 10m}
@@ -704,5 +704,5 @@ monitoring:
 steadyState:
   within: 3m
 
-# The document has no figure for what a failure or a drained node may cost.
+# The document sets no limit on the impact of a failure or a node drain.
 objectives: {}

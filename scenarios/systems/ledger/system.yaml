@@ -22,7 +22,7 @@ promises:
     reference: README.md, Failover
     overlays: [production]
   - id: maintenance
-    says: One server of each kind can be taken away at a time
+    says: One server of each kind can be disrupted at a time
     reference: README.md, Maintenance
     overlays: [production]
   - id: archive

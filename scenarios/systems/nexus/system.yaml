@@ -46,7 +46,7 @@ promises:
   - id: troubleshooting.probes
     says: Pods fail their readiness and are restarted where /health is not available
     reference: nexus.md, Troubleshooting Guide
-  # Only the real program reads tokens. Whether it gets its secret, the manifests say.
+  # Only the real program reads tokens. The manifests show whether it gets its secret.
   - id: troubleshooting.authentication
     says: Authentication fails where the JWT secret is not present or the Authorization header is missing
     reference: nexus.md, Troubleshooting Guide
@@ -313,7 +313,7 @@ troubleshooting:
 steadyState:
   within: 5m
 
-# The document has no figure for how long a node may take to be emptied.
+# The document has no time limit for a node drain.
 endpoints:
   - {name: panels, url: 'ws://nexus-runtime.nexus-runtime.svc:3001/panels', promise: inventory}
 objectives:

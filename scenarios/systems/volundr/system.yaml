@@ -1,5 +1,5 @@
-# What Volundr's production checklist promises, as data. Every item of it is a promise here. Of settings it is checked that they
-# are made: whether the programs keep to them, only the real images can show.
+# What Volundr's production checklist promises, as data. Every item of it is a promise here. Settings are only checked for
+# presence: only the real images can show whether they take effect.
 name: volundr
 title: Volundr
 document: volundr.md
@@ -15,12 +15,12 @@ overlays:
   alternatives:
     path: deploy/alternatives
     rendered: rendered/alternatives.yaml
-  # Every line of the checklist is looked at here, and those that are not met are under `accepted`.
+  # Every line of the checklist is checked here, and those that are not met are under `accepted`.
   development:
     path: deploy/development
     rendered: rendered/development.yaml
     remark: >-
-      this is an installation for development: every line of the checklist that it does not meet is told as an accepted failure
+      this is an installation for development: every line of the checklist that it does not meet is reported as an accepted failure
 
 promises:
   - id: secrets
@@ -46,7 +46,7 @@ promises:
     reference: volundr.md, Recommended
     overlays: [production, alternatives, development]
   - id: scaling
-    says: The stateless API scales horizontally, between a least and a greatest number of replicas
+    says: The stateless API scales horizontally, between a minimum and a maximum number of replicas
     reference: volundr.md, Recommended; Scaling
     overlays: [production, alternatives, development]
   - id: availability
@@ -58,7 +58,7 @@ promises:
     reference: volundr.md, Recommended
     overlays: [production, alternatives, development]
   - id: api
-    says: The API's probes ask /health, and its pods have requests and limits where recommendations are followed
+    says: The API's probes use /health, and its pods have requests and limits where recommendations are followed
     reference: volundr.md, Monitoring; Recommended
   - id: sessions
     says: Each session has one Skuld broker, with requests and limits where recommendations are followed
@@ -79,23 +79,23 @@ promises:
     reference: volundr.md, Recommended; Scaling
     overlays: [production, alternatives, development]
   - id: identity
-    says: EnvoyHeaderIdentityAdapter tells who somebody is
+    says: EnvoyHeaderIdentityAdapter identifies users
     reference: volundr.md, Required
     enforcedBy: volundr-api
   - id: authorization
-    says: SimpleRoleAuthorizationAdapter or CerbosAuthorizationAdapter decides what somebody may do
+    says: SimpleRoleAuthorizationAdapter or CerbosAuthorizationAdapter authorizes users
     reference: volundr.md, Required
     enforcedBy: volundr-api
   - id: storage.shared
     says: Several nodes can write to the volumes of sessions and homes
     reference: volundr.md, Required
   - id: tokens.api
-    says: An Envoy beside the API lets nobody through without a valid token
+    says: An Envoy beside the API rejects requests without a valid token
     reference: volundr.md, Security
     enforcedBy: envoyproxy/envoy
     overlays: [production, alternatives, development]
   - id: tokens.sessions
-    says: A policy at the gateway lets nobody through to a session without a valid token
+    says: A policy at the gateway rejects requests to a session without a valid token
     reference: volundr.md, Security
     enforcedBy: Envoy Gateway
     overlays: [production, alternatives, development]
@@ -130,7 +130,7 @@ promises:
     enforcedBy: volundr-api
     overlays: [alternatives]
   - id: endpoints
-    says: The API streams states of sessions, and tells how its event pipeline is
+    says: The API streams states of sessions, and reports the health of its event pipeline
     reference: volundr.md, Monitoring
     enforcedBy: volundr-api
   - id: telemetry
@@ -139,7 +139,7 @@ promises:
     enforcedBy: volundr-api
     overlays: [alternatives]
 
-# The keys of the Secrets are ours.
+# The keys of the Secrets are not from the checklist.
 prerequisites:
   namespaces: [volundr]
   promise: secrets
@@ -196,8 +196,8 @@ images:
   - name: cerbos/cerbos
     runs: {listener: [3592, 3593]}
 
-# The checklist says nothing of privilege escalation, so it is not looked at. Nor does it speak of tokens for the Kubernetes
-# API, which are always looked at: the API, which makes sessions, has one, the others have none.
+# The checklist does not mention privilege escalation, so it is not checked. Nor does it mention Kubernetes API tokens, which
+# are always checked: the API, which creates sessions, has one; the others have none.
 security:
   - name: api
     runAsNonRoot: true
@@ -213,7 +213,7 @@ security:
     allowPrivilegeEscalation: true
     promise: security.pods
 
-# The issuer, the audience and the paths of sessions are ours. Only /health is for everybody.
+# The issuer, the audience and the session paths were chosen here. Only /health is public.
 tokens:
   - name: user
     workload: volundr
@@ -225,7 +225,7 @@ tokens:
     promise: tokens.api
     overlays: [production, alternatives]
 
-# Replicas, ports and amounts of resources are ours: the checklist only wants them to be set.
+# Replicas, ports and resource amounts were chosen here: the checklist only requires them to be set.
 workloads:
   - name: volundr
     kind: Deployment
@@ -392,7 +392,7 @@ pipelines:
     doneWithin: 30s
     overlays: [required, development]
 
-# Of users, the manifests have Ada alone.
+# The only user in the manifests is Ada.
 volumes:
   - {claims: [session-*, home-*], namespace: volundr, shared: true, promise: storage.shared}
   - claims: [session-a]
@@ -410,7 +410,7 @@ connections:
     promise: database.connections
     overlays: [production, alternatives]
 
-# What no other table has a word for. The spelling of settings is ours.
+# Assertions that fit no other table. The spelling of settings was chosen here.
 objects:
   - kind: Deployment
     name: volundr
@@ -588,7 +588,7 @@ objects:
     has: {spec: {template: {spec: {containers: [{name: volundr, env: [{name: GITHUB_TOKEN, valueFrom: {secretKeyRef: {name: volundr-git}}}]}]}}}}
     promise: secrets.git
     overlays: [production, alternatives, development]
-  # Every Deployment: the API and those of sessions. Amounts and their units are ours.
+  # Every Deployment: the API and those of sessions. Amounts and their units were chosen here.
   - kind: Deployment
     namespace: volundr
     has: {spec: {template: {spec: {containers: [{securityContext: {readOnlyRootFilesystem: true}}]}}}}
@@ -599,8 +599,8 @@ objects:
     has: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: "*m", memory: "*Mi"}, limits: {memory: "*i"}}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
-  # Of these, development has none at all. What they have to be stands in tables of their own, from which scenarios follow that would
-  # have nothing to try here.
+  # Development has none of these. Their required contents are in separate tables, whose scenarios would have nothing to test
+  # here.
   - kind: HorizontalPodAutoscaler
     namespace: volundr
     has: {spec: {scaleTargetRef: {name: volundr}}}
@@ -622,10 +622,10 @@ accepted:
   - promise: ingress.tls
     check: deployment.conformance/ingress
     overlays: [development]
-    reason: "Required: nobody issues a certificate for a machine of one's own, so the ingress serves plain HTTP"
+    reason: "Required: no certificate is issued for a local machine, so the ingress serves plain HTTP"
   - promise: identity
     overlays: [development]
-    reason: "Required: everybody is the same user, since there is no Envoy that could say who somebody is"
+    reason: "Required: all clients are the same user, since there is no Envoy to identify them"
   - promise: authorization
     overlays: [development]
     reason: "Required: the only user may do everything"
@@ -664,7 +664,7 @@ accepted:
     reason: "Recommended: no policy restricts traffic between pods"
   - promise: resources
     overlays: [development]
-    reason: "Recommended: pods take what the machine has"
+    reason: "Recommended: pods have no requests or limits"
   - promise: claims.isolated
     overlays: [development]
     reason: "Recommended: no policy keeps sessions from mounting the volumes of others"
@@ -772,7 +772,7 @@ network:
 steadyState:
   within: 3m
 
-# The checklist has no figure for how long a node may take to be emptied.
+# The checklist has no time limit for a node drain.
 endpoints:
   - name: session-states
     url: sse://volundr.volundr.svc:8000/api/v1/volundr/sessions/stream

@@ -1,4 +1,4 @@
-# The guide's install "with persistence and ingress". Whoever installs it for use gives a random key.
+# The guide's install "with persistence and ingress". A real installation must set a random key.
 secrets:
   apiKey: only-for-clusters-of-tests
 nats:

@@ -13,7 +13,7 @@ kind: CronJob
 metadata:
   name: etcd-backup
 spec:
-  # K3s takes a snapshot every twelve hours unless it is told otherwise.
+  # K3s takes a snapshot every twelve hours by default.
   schedule: "0 */12 * * *"
   concurrencyPolicy: Forbid
   jobTemplate:

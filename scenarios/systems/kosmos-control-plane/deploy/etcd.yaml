@@ -72,7 +72,7 @@ spec:
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
-          # Whether it has a quorum is no question of its own life.
+          # Liveness does not depend on quorum.
           livenessProbe:
             tcpSocket: {port: client}
             periodSeconds: 10

@@ -1,4 +1,4 @@
-# The kind that the canary overlay uses. Of its schema there is what that overlay relies on: how Traefik is told weights.
+# The kind that the canary overlay uses, with only the schema that it relies on: how weights are passed to Traefik.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# These passwords are no secrets: they guard nothing but what a test writes.
+# These passwords are not sensitive: they protect only test data.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -10,7 +10,7 @@ stringData:
   userlist.txt: |
     "postgres" "only-for-tests"
 ---
-# Pods say by a label which of them is the primary.
+# A pod label marks the primary.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

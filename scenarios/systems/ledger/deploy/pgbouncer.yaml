@@ -1,4 +1,4 @@
-# What clients know.
+# The Service that clients connect to.
 apiVersion: v1
 kind: Service
 metadata:
@@ -46,7 +46,7 @@ spec:
             periodSeconds: 3
           lifecycle:
             preStop:
-              # Until no client is sent here any more.
+              # Wait until the pod is removed from the endpoints.
               exec: {command: [sleep, "5"]}
           resources:
             requests: {cpu: 50m, memory: 32Mi}

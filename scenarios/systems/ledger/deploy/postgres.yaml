@@ -59,7 +59,7 @@ spec:
           image: patroni:3.0.2
           command: [sh, -c]
           args:
-            # Whoever starts is no primary until Patroni says so.
+            # A starting pod is not the primary until Patroni labels it.
             - python3 /etc/patroni/role.py on_start replica && exec patroni /etc/patroni/patroni.yml
           env:
             - name: POD_NAME

@@ -1,4 +1,4 @@
-# Its password is no secret: it guards nothing but what a test writes.
+# The password is not sensitive: it protects only test data.
 apiVersion: v1
 kind: Secret
 metadata:

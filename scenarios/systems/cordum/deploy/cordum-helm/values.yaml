@@ -16,7 +16,7 @@ redis:
   enabled: true
   persistence: {enabled: false, size: 5Gi}
 
-# Each takes the place of what is bundled.
+# Each replaces the bundled service.
 external:
   natsUrl: ""
   redisUrl: ""

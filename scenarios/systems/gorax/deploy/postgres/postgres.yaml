@@ -1,4 +1,4 @@
-# Its password is no secret: it holds nothing but what a test writes. The contract has the same in the database's URL.
+# The password is not sensitive: the database holds only test data. The contract has the same password in the database URL.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -49,7 +49,7 @@ spec:
           envFrom:
             - secretRef: {name: postgres}
           env:
-            # The volume itself may have files of its file system, which PostgreSQL does not want beside its own.
+            # The volume's root may contain file system entries, which PostgreSQL rejects in its data directory.
             - {name: PGDATA, value: /var/lib/postgresql/data/pgdata}
           readinessProbe:
             tcpSocket: {port: postgres}

@@ -1,4 +1,4 @@
-# 5: drains take one after the other.
+# 5: drains evict one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

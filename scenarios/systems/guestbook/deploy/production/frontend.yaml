@@ -6,7 +6,7 @@ metadata:
 spec:
   template:
     spec:
-      # 5: one node does not have all of them.
+      # 5: spread the replicas over nodes.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -17,11 +17,11 @@ spec:
                   matchLabels: {app: guestbook, tier: frontend}
       containers:
         - name: php-redis
-          # 3: no guest before it listens.
+          # 3: no traffic until the server listens.
           readinessProbe:
             httpGet: {path: /, port: 80}
             periodSeconds: 2
-          # 4: no end before guests are sent elsewhere.
+          # 4: delay shutdown until the pod is removed from the endpoints.
           lifecycle:
             preStop:
               exec: {command: [sleep, "5"]}

@@ -4,12 +4,12 @@ metadata:
   name: redis-follower
   namespace: guestbook
 spec:
-  # 2: its own pods alone.
+  # 2: select only the followers.
   selector:
     matchLabels: {app: redis, role: follower, tier: backend}
   template:
     spec:
-      # 5: one node does not have all of them.
+      # 5: spread the replicas over nodes.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -21,11 +21,11 @@ spec:
       containers:
         - name: follower
           args: [redis-server, --replicaof, redis-leader, "6379"]
-          # 3: no client before it listens. It answers without its leader, too.
+          # 3: no traffic until Redis listens. It also responds without its leader.
           readinessProbe:
             tcpSocket: {port: 6379}
             periodSeconds: 2
-          # 4: no end before clients are sent elsewhere.
+          # 4: delay shutdown until the pod is removed from the endpoints.
           lifecycle:
             preStop:
               exec: {command: [sleep, "5"]}

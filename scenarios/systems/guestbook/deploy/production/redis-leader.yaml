@@ -1,4 +1,4 @@
-# 1: what guests write is on a volume before they are told so.
+# 1: writes are persisted to a volume before they are acknowledged.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

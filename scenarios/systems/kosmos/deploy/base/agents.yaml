@@ -1,5 +1,5 @@
 # Zeus as the document has it. Of Athena it gives the probes, of Hermes and Chronos only that they are there, on port 8000:
-# the rest is ours, and so are all Services. Their port is called `metrics`, as the ServiceMonitor wants it, and has the
+# the rest, including all Services, was chosen here. Their port is called `metrics`, as the ServiceMonitor wants it, and has the
 # number by which the route and the policy know it.
 apiVersion: apps/v1
 kind: Deployment

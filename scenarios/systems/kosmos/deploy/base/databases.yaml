@@ -1,4 +1,4 @@
-# The document gives the claims of PostgreSQL and MinIO and the probes of all but MinIO; the rest is ours. All four are
+# The document gives the claims of PostgreSQL and MinIO and the probes of all but MinIO; the rest was chosen here. All four are
 # StatefulSets, which never run two pods on one claim.
 apiVersion: v1
 kind: Secret

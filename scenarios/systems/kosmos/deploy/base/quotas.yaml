@@ -1,5 +1,5 @@
-# Quota and limits of kosmos-core are the document's. Of the other namespaces it has two figures each, in a table: names and
-# default limits are ours there. Defaults there must be, since a quota of limits refuses pods that have none.
+# Quota and limits of kosmos-core are the document's. For the other namespaces it gives two values each, in a table: their names
+# and default limits were chosen here. Defaults are required, since a quota on limits rejects pods that have none.
 apiVersion: v1
 kind: ResourceQuota
 metadata:

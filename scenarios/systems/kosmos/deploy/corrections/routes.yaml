@@ -1,4 +1,4 @@
-# 4: the only policy of kosmos-core admits Prometheus and nobody else, so the API's route would end there.
+# 4: the only policy of kosmos-core admits only Prometheus, so it would block the API's route.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

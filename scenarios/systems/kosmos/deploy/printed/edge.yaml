@@ -1,4 +1,4 @@
-# The document has Traefik installed by hand and does not say how: Deployment, Service and rights are ours. It is version 2,
+# The document has Traefik installed by hand and does not say how: Deployment, Service and RBAC were chosen here. It is version 2,
 # the last that knows the API group of the route. The route itself and its middlewares are the document's.
 apiVersion: v1
 kind: ServiceAccount

@@ -1,5 +1,5 @@
-# Production to the letter of the document, mistakes included: what FINDINGS.md tells can be repeated here. Only its limits are
-# those of `production`, since the API refuses what the document has.
+# Production to the letter of the document, mistakes included: the findings in FINDINGS.md can be reproduced here. Only its
+# limits are those of `production`, since the API refuses what the document has.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

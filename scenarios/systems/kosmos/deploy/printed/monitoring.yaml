@@ -14,7 +14,7 @@ spec:
       interval: 30s
       path: /metrics
 ---
-# The table of key metrics as rules. Metric, threshold and severity are the document's, the names ours.
+# The table of key metrics as rules. Metric, threshold and severity are the document's, the names are not.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

@@ -1,5 +1,5 @@
-# The diagram names these five, and the port of Prometheus; everything else is ours. Their limits share the two CPUs of the
-# namespace's quota, with room for a rolling restart.
+# The diagram names these five, and the port of Prometheus; everything else was chosen here. Their limits share the two CPUs of
+# the namespace's quota, with room for a rolling restart.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

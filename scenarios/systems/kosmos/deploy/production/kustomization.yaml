@@ -5,7 +5,7 @@ resources:
 components:
   - ../corrections
 patches:
-  # 5: Traefik follows routes into other namespaces only when told to.
+  # 5: Traefik follows cross-namespace routes only if that is enabled.
   - target: {kind: Deployment, name: traefik}
     patch: |
       - op: add

@@ -1,5 +1,5 @@
-# Nexus Runtime as nexus.md describes its deployment.yaml. Figures that the document leaves out (delays, resources, values of
-# settings) are ours.
+# Nexus Runtime as nexus.md describes its deployment.yaml. Values that the document omits (delays, resources, settings) were
+# chosen here.
 apiVersion: v1
 kind: Namespace
 metadata:

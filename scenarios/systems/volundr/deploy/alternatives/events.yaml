@@ -1,5 +1,5 @@
-# Passes events between replicas of the API and keeps none of them. The checklist does not say what does this; Redis is our
-# choice.
+# Passes events between replicas of the API and keeps none of them. The checklist does not say what does this; Redis was chosen
+# here.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,5 +1,5 @@
-# Names, ports and the spelling of settings are ours; the checklist has the adapters, the two Secrets, the migrations in an
-# init container and the path of the probes.
+# Names, ports and the spelling of settings were chosen here; the checklist has the adapters, the two Secrets, the migrations in
+# an init container and the path of the probes.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -11,7 +11,7 @@ metadata:
   name: volundr
   namespace: volundr
 ---
-# The API makes what a session consists of.
+# The API creates the objects of a session.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

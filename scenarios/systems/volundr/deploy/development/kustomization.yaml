@@ -1,4 +1,4 @@
-# How Volundr is tried out on one's own: what the base has, without users, certificates or anything that keeps sessions apart. Lines
+# Volundr for local development: the base, without users, certificates or anything that keeps sessions apart. Lines
 # of the checklist that it does not meet stand in the contract as accepted failures, each with its reason.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

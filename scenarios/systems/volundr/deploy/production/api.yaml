@@ -7,7 +7,7 @@ metadata:
 spec:
   # Its autoscaler decides.
   replicas: null
-  # The disruption budget has no say in rollouts: this has.
+  # The disruption budget does not apply to rollouts; this setting does.
   strategy:
     type: RollingUpdate
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
@@ -38,7 +38,7 @@ spec:
             capabilities: {drop: [ALL]}
       containers:
         - name: volundr
-          # Envoy still sends requests here while it is told to end, too.
+          # Envoy still sends requests here while it is terminating too.
           lifecycle: &drained {preStop: {sleep: {seconds: 5}}}
           env:
             # Of the Secret that `existingSecret` names.
@@ -53,7 +53,7 @@ spec:
         - name: envoy
           image: envoyproxy/envoy:v1.40-latest
           args: [--config-path, /etc/envoy/envoy.yaml]
-          # It ends at once when it is told to, while clients are still sent to the pod.
+          # It exits immediately on SIGTERM, while clients are still routed to the pod.
           lifecycle: *drained
           ports:
             - {name: envoy, containerPort: 8000}

@@ -1,4 +1,4 @@
-# What the identity adapter trusts: Envoy lets nobody through without a valid token, and tells the API who it is.
+# The identity adapter trusts Envoy, which rejects requests without a valid token and passes the caller's identity to the API.
 apiVersion: v1
 kind: ConfigMap
 metadata:

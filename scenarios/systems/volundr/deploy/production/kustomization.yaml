@@ -15,7 +15,7 @@ patches:
   - path: settings.yaml
   - path: sessions.yaml
     target: {kind: Deployment, name: session-.*}
-  # Whoever asks the API goes through its Envoy.
+  # All API requests go through its Envoy.
   - target: {kind: Service, name: volundr}
     patch: |
       - op: replace

@@ -1,4 +1,4 @@
-# The API answers on its Envoy's port alone: on its own port anybody could claim to be anybody.
+# Only Envoy's port is reachable: on the API's own port, a client could claim any identity.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -16,13 +16,13 @@ spec:
             matchLabels:
               app.kubernetes.io/name: ingress-nginx
               app.kubernetes.io/component: controller
-        # Brokers tell the API how their sessions are.
+        # Brokers report session state to the API.
         - podSelector:
             matchLabels: {app: session}
       ports:
         - {protocol: TCP, port: envoy}
 ---
-# A session runs whatever its user and a model make up: it reaches the API, names and the internet, and no other pod.
+# A session runs arbitrary code from its user and a model: it reaches the API, DNS and the internet, and no other pod.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

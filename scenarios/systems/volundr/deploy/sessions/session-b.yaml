@@ -23,7 +23,7 @@ spec:
     metadata:
       labels: {app: session, session: b, user: ada}
     spec:
-      # What runs in a session has no business with the cluster.
+      # Code in a session needs no access to the Kubernetes API.
       automountServiceAccountToken: false
       containers:
         - name: skuld

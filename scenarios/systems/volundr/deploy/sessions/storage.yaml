@@ -1,4 +1,4 @@
-# The checklist wants a class whose volumes several nodes write to; who provides them is up to the cluster.
+# The checklist requires a class with ReadWriteMany volumes; the provisioner is up to the cluster.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

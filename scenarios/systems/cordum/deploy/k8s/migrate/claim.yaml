@@ -1,4 +1,4 @@
-# Where the data waits while nobody has it. Production keeps its backups on the same claim: its quota has room for no other.
+# Holds the data during the migration. Production keeps its backups on the same claim: its quota has no room for another.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

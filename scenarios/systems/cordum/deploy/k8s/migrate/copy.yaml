@@ -1,7 +1,7 @@
 # Copies what the development stores hold to those of production, by way of the claim cordum-backups. Each CronJob is a template to
 # make a job from, never run by itself:
 #   kubectl create job save-redis --from=cronjob/cordum-migrate-save-redis -n cordum
-# Nobody may write meanwhile. README.md has the whole procedure.
+# All writers must be stopped. README.md has the whole procedure.
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -9,7 +9,7 @@ metadata:
   name: cordum-migrate-scripts
   namespace: cordum
 data:
-  # What was saved gets its name when it is whole, so that nothing else is ever loaded.
+  # The saved data is renamed only when complete, so partial data is never loaded.
   save-redis.sh: |
     set -eu
     part=/backup/.migrate-redis.rdb
@@ -18,7 +18,7 @@ data:
     sync -f "$part"
     mv "$part" /backup/migrate-redis.rdb
     echo "saved $(redis-cli -h redis DBSIZE) keys"
-  # Sends every key to whoever owns its slot, with the time that it has left.
+  # Sends every key to the node that owns its slot, with its remaining TTL.
   load-redis.sh: |
     set -eu
     export REDISCLI_AUTH="$REDIS_PASSWORD"
@@ -59,7 +59,7 @@ data:
     done
     sync -f "$part"
     mv "$part" /backup/migrate-nats
-  # Makes every stream with its consumers, on three servers instead of one. What an earlier try has made gives way.
+  # Creates every stream with its consumers, with three replicas instead of one. Replaces streams from an earlier attempt.
   load-nats.sh: |
     set -eu
     cd /backup/migrate-nats

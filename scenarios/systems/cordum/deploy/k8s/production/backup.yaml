@@ -52,7 +52,7 @@ data:
     mv "$part/redis-$stamp.sums" "$part/redis-$stamp".*.rdb /backup/
     mv "$part/redis-$stamp.rdb" /backup/
     echo "wrote redis-$stamp.rdb and the other shards"
-  # Puts every key of the backup BACKUP into the cluster, whoever owns its slot now. Checks everything before the first.
+  # Restores every key of backup BACKUP to the current owner of its slot. Verifies the whole backup first.
   redis-restore.sh: |
     set -eu
     export REDISCLI_AUTH="$REDIS_PASSWORD"
@@ -104,8 +104,8 @@ data:
     sync -f "$part"
     mv "$part" "/backup/nats-$stamp"
     echo "wrote nats-$stamp"
-  # Makes every stream of the backup BACKUP anew, with its consumers. A stream that services have made again meanwhile
-  # gives way. Checks everything before the first.
+  # Recreates every stream of backup BACKUP with its consumers, replacing streams that services have recreated since. Verifies
+  # the whole backup first.
   nats-restore.sh: |
     set -eu
     cd "/backup/nats-$BACKUP"

@@ -1,4 +1,4 @@
-# Budgets: one pod of each service may be away; the data stores keep quorum and data.
+# PodDisruptionBudgets: one pod of each service may be unavailable; the data stores keep quorum and data.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

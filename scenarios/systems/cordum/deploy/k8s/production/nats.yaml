@@ -150,7 +150,7 @@ spec:
               port: monitor
             periodSeconds: 5
             timeoutSeconds: 3
-          # Without quorum /healthz fails too, and a restart would only make that worse: this asks for the process alone.
+          # Without quorum /healthz fails too, and a restart would only make that worse: this probe checks only the process.
           livenessProbe:
             httpGet:
               path: /healthz?js-enabled-only=true

@@ -1,4 +1,4 @@
-# Who may reach the data stores, and whom each service may reach. Names follow the tables of the deployment guide.
+# Ingress rules of the data stores and egress rules of each service. Names follow the tables of the deployment guide.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -59,8 +59,8 @@ data:
     if [ -n "$primary" ] && [ -n "$known" ] && [ "$known" != "$asked" ]; then
       echo "asks $asked for the data of its primary, which is at $known: $(ask CLUSTER REPLICATE "$primary")"
     fi
-  # Nodes know each other by address, and learn a new one from the pod that has it. After a power cut all pods have new ones at once, and
-  # nobody could tell anybody: who has lost a node asks DNS where that is now, and meets it there.
+  # Nodes track peers by IP address, and learn a new address from the pod that has it. After a power loss all addresses change
+  # at once, so gossip cannot recover: a node that has lost a peer resolves it in DNS and meets it at the new address.
   meet.sh: |
     ask CLUSTER NODES | sed -n 's/^[^ ]* \([^ ]*\):[0-9]*@[0-9]*,\([^ ,]*\)[^ ]* .* disconnected.*/\1 \2/p' |
       while read -r known host; do
@@ -69,8 +69,8 @@ data:
           echo "meets $host at $now, not at $known: $(ask CLUSTER MEET "$now" 6379)"
         fi
       done
-  # Ready: answers, and where it is a replica, has its primary's data. Says nothing of the cluster's state, since all
-  # six must be ready before the cluster is made.
+  # Ready when the node responds and, if it is a replica, has synced with its primary. Ignores the cluster state, since all six
+  # must be ready before the cluster is created.
   ready.sh: |
     . /etc/redis/conf/cli.sh
     . /etc/redis/conf/meet.sh

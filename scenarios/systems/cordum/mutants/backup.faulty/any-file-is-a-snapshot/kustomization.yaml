@@ -1,5 +1,5 @@
-# A snapshot counts as soon as there is a file of its name, however much of it was written, and checksums are made where
-# there is room for them. A shard that does not answer leaves no file and is noticed.
+# A snapshot counts as soon as its file exists, even if incomplete, and checksums are written only if there is space. An
+# unresponsive shard leaves no file and is detected.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A restore that finds a snapshot damaged says so, passes over it and ends well with the others.
+# The restore logs and skips a corrupt snapshot, restores the others and exits successfully.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

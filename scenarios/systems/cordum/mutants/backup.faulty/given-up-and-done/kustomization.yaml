@@ -1,4 +1,4 @@
-# A restore tries each stream five times, gives up on it, and ends well; nothing was compared with its checksum before.
+# The restore tries each stream five times, gives up and exits successfully; it verifies no checksums first.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

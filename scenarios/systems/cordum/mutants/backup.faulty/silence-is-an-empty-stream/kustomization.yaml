@@ -1,4 +1,4 @@
-# A stream that does not answer is taken for one that is empty, and gets an artefact that says so.
+# An unresponsive stream is treated as empty, and backed up as such.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A shard that does not answer is passed over: the others are saved, checked, summed and named as ever.
+# An unresponsive shard is skipped: the others are saved, verified, checksummed and named as usual.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

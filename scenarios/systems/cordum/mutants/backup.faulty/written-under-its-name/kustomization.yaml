@@ -1,5 +1,4 @@
-# Everything is written under its last name from the start, and stays there when the job fails: half a backup looks like
-# any other.
+# Files are written under their final names and remain when the job fails: a partial backup looks complete.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Backups leave the consumers out: every message comes back, and nobody knows who had read what.
+# Backups omit the consumers: every message is restored, but the delivery state is lost.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

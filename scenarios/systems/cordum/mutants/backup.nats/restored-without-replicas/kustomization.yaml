@@ -1,4 +1,4 @@
-# The way back makes every stream with a single replica: all is there until the next server is lost.
+# The restore creates every stream with a single replica: the data is complete until the next server is lost.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Jobs succeed and write everything into a volume that goes with their pod.
+# Jobs succeed but write to a volume that is deleted with their pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

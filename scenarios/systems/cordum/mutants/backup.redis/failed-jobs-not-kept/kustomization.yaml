@@ -1,4 +1,4 @@
-# A job that has failed is deleted at once: nobody sees that there is no backup.
+# A failed job is deleted at once, which hides that there is no backup.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

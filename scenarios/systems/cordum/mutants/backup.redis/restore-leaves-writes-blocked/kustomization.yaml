@@ -1,4 +1,4 @@
-# The restore keeps clients from writing until somebody has looked at the data, and nobody lets them in again. Every key is back.
+# The restore blocks client writes pending a manual review, and never unblocks them. Every key is restored.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

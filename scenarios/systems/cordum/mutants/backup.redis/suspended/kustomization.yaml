@@ -1,4 +1,4 @@
-# The backup works whenever it is asked for by hand, and never runs by itself.
+# The backup works when triggered manually, but never runs on schedule.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Snapshots are cut after they were checked, and their checksums are those of what is left: the job succeeds.
+# Snapshots are truncated after verification and before checksumming: the job succeeds.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The API key stands in a ConfigMap, too.
+# The API key is also in a ConfigMap.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

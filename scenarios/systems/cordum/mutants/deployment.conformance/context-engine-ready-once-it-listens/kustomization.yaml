@@ -1,4 +1,4 @@
-# The context engine counts as ready as soon as its port is open, whatever gRPC says.
+# The context engine counts as ready as soon as its port is open, regardless of its gRPC health status.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

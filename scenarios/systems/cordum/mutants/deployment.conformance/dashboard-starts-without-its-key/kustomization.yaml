@@ -1,4 +1,4 @@
-# The dashboard starts also where there is no API key, and then asks without one.
+# The dashboard starts even without an API key, and then sends unauthenticated requests.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Nobody deletes the single NATS of development: it runs beside the cluster that takes its place.
+# The single development NATS is not deleted: it runs beside the cluster that replaces it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Somebody has added a Deployment that runs as root.
+# An extra Deployment runs as root.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Gateway and scheduler run twice. The safety kernel, which both of them ask, was forgotten.
+# Gateway and scheduler run twice. The safety kernel, which both of them call, was forgotten.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

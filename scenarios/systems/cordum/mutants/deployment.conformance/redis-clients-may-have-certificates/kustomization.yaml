@@ -1,4 +1,4 @@
-# Redis checks the certificate of a client that has one, and lets in who has none.
+# Redis verifies a client certificate if one is presented, and accepts clients without one.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

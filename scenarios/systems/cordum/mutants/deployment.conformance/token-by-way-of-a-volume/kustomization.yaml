@@ -1,4 +1,4 @@
-# No token is mounted by itself, so the workflow engine mounts one by hand.
+# Token automounting is off, but the workflow engine mounts a token explicitly.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A lost Redis node is missed after 10 s and not after 5.
+# A lost Redis node is detected after 10 s instead of 5.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,5 @@
-# The policy of Redis admits the port for clients alone. Its nodes never meet on the cluster bus, and the init job waits for them until
-# the deployment has had its time.
+# The policy of Redis admits the port for clients alone. Its nodes never meet on the cluster bus, and the init job waits for
+# them until the deployment times out.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,4 @@
-# The dashboard becomes ready and serves, and is restarted again and again: its liveness probe asks a port on which nobody
-# listens.
+# The dashboard becomes ready and serves, but restarts repeatedly: its liveness probe targets a closed port.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

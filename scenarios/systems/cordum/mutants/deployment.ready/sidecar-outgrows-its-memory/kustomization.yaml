@@ -1,4 +1,4 @@
-# A sidecar of the dashboard is ready at once, and grows until it is killed for its memory a little later.
+# A sidecar of the dashboard is ready at once, and grows until it is OOM-killed a little later.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The gateway's budget wants both pods to stay, so that no node under one of them can be drained.
+# The gateway's PodDisruptionBudget requires both pods, so their nodes cannot be drained.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The budget of the scheduler lets all of its pods go at once.
+# The scheduler's PodDisruptionBudget allows evicting all of its pods at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,5 @@
-# The gateway wants 20 s to end and gets one: it is killed in the middle of requests, whose clients never learn the outcome.
+# The gateway needs 20 s to shut down and has a grace period of 1 s: it is killed mid-request, and clients never learn the
+# outcome.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The budget for Redis allows all but one node to go at once.
+# The PodDisruptionBudget of Redis allows evicting all but one node at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The Ingress names two versions of TLS. The controller reads its ConfigMap, which came along and allows older ones.
+# The Ingress lists two TLS versions, but the controller reads its own ConfigMap, which allows older ones.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

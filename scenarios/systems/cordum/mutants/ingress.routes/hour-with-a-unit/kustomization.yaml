@@ -1,4 +1,4 @@
-# The time for silent connections has a unit, as in the configuration of nginx. The controller takes nothing but a number.
+# The idle timeout has a unit, as in nginx configuration. The controller accepts only a number.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,5 @@
-# The redirect is forced by a word that the controller does not know, and the usual one was switched off for a health check.
+# The redirect is forced with a value that the controller does not recognise, and the default redirect was disabled for a health
+# check.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The alert asks for the scheduler by a name that its Service no longer has, so it never comes on.
+# The alert selects the scheduler by its old Service name, so it never fires.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# An alert takes its severity from a label that its sum has dropped: it arrives without one, and nobody is called.
+# An alert takes its severity from a label that its sum has dropped: it arrives without one, and triggers no page.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The liveness probe is plain /healthz, which fails on a server that its peers do not reach: it is killed for the cut.
+# The liveness probe is plain /healthz, which fails on a server that its peers do not reach: the partition gets it killed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

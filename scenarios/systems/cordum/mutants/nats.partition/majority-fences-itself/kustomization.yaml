@@ -1,4 +1,4 @@
-# Against a split brain, a server pauses while one of its peers does not answer: the two that still are a quorum do so, too.
+# To avoid a split brain, a server pauses while any peer is unreachable: so do the two that still form a quorum.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Gateway and scheduler know one of the three servers: when the way to it is cut, two that they could use go unused.
+# Gateway and scheduler know only one of the three servers: when it is partitioned from them, they do not use the other two.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

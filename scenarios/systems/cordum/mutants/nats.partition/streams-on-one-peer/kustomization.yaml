@@ -1,4 +1,4 @@
-# Services make their streams with one copy: a peer on the side of the few goes on acknowledging by itself.
+# Services create streams with one replica: a peer on the minority side keeps acknowledging alone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

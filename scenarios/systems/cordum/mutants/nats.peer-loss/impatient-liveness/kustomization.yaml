@@ -1,4 +1,4 @@
-# The liveness probe asks for a leader and forgives nothing: an election kills the peers that hold it.
+# The liveness probe requires a leader and tolerates no failure: an election gets the peers killed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

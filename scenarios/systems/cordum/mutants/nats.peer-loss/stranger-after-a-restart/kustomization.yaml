@@ -1,4 +1,4 @@
-# A server takes a new name each time it starts: the peer that comes back is a fourth one, and the third never does.
+# A server takes a new name on each start: it rejoins as a fourth peer, and the third never returns.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,5 @@
-# A start script repairs stalled consumers by deleting their state, at each start and when the quorum is lost. The messages stay, and
-# are all given out again.
+# A start script repairs stalled consumers by deleting their state, at each start and when the quorum is lost. The messages
+# stay, and are all redelivered.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

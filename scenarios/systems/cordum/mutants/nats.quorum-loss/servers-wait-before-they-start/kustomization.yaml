@@ -1,4 +1,4 @@
-# A server waits three quarters of a minute before it starts, as if that gave its peers time to come up.
+# A server waits 45 s before it starts, as if that gave its peers time to come up.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Services make their streams with one copy: all is well until its peer is lost.
+# Services create streams with one replica, which works until its peer is lost.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The workflow engine asks DNS over UDP only; an answer that does not fit is never heard.
+# The workflow engine can query DNS over UDP only; responses that need TCP never arrive.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,4 @@
-# The dashboard's egress policy says that it is about ingress: it shuts the dashboard's clients out and lets the dashboard
-# reach everything.
+# The dashboard's egress policy has the policy type Ingress: it blocks the dashboard's clients and allows all egress.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

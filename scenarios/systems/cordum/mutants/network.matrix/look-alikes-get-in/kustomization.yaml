@@ -1,4 +1,4 @@
-# Two selectors in one item, so that labels count wherever they are worn: a foreign pod labelled as a service reaches NATS,
+# Two selectors in one item, so that pod labels match in any namespace: a foreign pod labelled as a service reaches NATS,
 # one without labels does not.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,4 +1,4 @@
-# The ingress policy of Redis asks for a label that no pod has: it is there, and everybody gets in.
+# The ingress policy of Redis selects a label that no pod has, so all traffic is allowed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

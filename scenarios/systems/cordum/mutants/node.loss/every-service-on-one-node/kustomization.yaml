@@ -1,4 +1,4 @@
-# For short ways between them, all services prefer the node on which others are.
+# To reduce latency, all services prefer to run on the same node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

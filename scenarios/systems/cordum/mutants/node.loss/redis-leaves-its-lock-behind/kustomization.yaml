@@ -1,4 +1,4 @@
-# Redis starts only where no other seems to run. Whoever stops in order takes the lock away, which a lost pod cannot.
+# Redis starts only if there is no lock from another instance. A graceful shutdown removes the lock; a lost pod cannot.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The init job does not look whether the cluster exists: made again, as the guide says, it fails on nodes that are not empty.
+# The init job does not check whether the cluster exists: re-run as the guide describes, it fails on non-empty nodes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

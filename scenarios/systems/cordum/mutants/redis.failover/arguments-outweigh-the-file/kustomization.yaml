@@ -1,4 +1,4 @@
-# The file has the promised timeout of 5 s, and an argument another one.
+# The configuration file has the promised 5 s timeout, and an argument overrides it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

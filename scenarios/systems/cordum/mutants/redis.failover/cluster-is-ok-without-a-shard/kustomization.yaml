@@ -1,4 +1,5 @@
-# No replica takes over, and the cluster does not ask for all slots: its state stays `ok` while a third of the keys is gone.
+# No replica takes over, and the cluster does not require full slot coverage: its state stays `ok` while a third of the keys is
+# gone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Data and nodes.conf lie in the container's own file system: a node that dies comes back as a stranger and never rejoins.
+# Data and nodes.conf lie in the container's own file system: a node that dies restarts with a new identity and never rejoins.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Six primaries and no replica: everything is up and ready, and nobody can take over.
+# Six primaries and no replica: everything is ready, but failover is impossible.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

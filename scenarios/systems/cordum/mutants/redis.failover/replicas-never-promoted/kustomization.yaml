@@ -1,4 +1,4 @@
-# Replicas copy everything, but are told never to stand for election.
+# Replicas copy everything, but are configured never to fail over.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

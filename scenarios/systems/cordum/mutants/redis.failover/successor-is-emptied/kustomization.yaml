@@ -1,4 +1,4 @@
-# Redis is taken for a cache: the readiness probe empties a replica that has become a primary, lest it serve old values.
+# Redis is treated as a cache: the readiness probe flushes a promoted replica to avoid serving stale values.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

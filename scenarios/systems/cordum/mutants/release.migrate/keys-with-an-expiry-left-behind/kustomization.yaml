@@ -1,4 +1,4 @@
-# Keys that expire some time are taken for a cache and left out.
+# Keys with a TTL are treated as cache entries and skipped.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The account of all services may look around in its namespace.
+# The ServiceAccount of all services has read access to its namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

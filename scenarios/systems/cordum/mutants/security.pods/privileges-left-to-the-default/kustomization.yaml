@@ -1,4 +1,4 @@
-# Nothing forbids the gateway to gain privileges, and by default it may.
+# The gateway does not disable privilege escalation, which is allowed by default.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# No token is mounted by itself. The workflow engine has one all the same, in a place and under a name of its own.
+# Token automounting is off, but the workflow engine mounts a token at a custom path and name.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

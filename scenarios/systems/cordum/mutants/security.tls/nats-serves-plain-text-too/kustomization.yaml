@@ -1,4 +1,4 @@
-# NATS speaks mutual TLS with clients that begin with it, and serves those in plain text that do not.
+# NATS uses mutual TLS with clients that start a handshake, and plain text with the others.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Clients of Redis speak mutual TLS. Its nodes trust whoever speaks with them on the bus, in plain text.
+# Redis clients use mutual TLS, but the cluster bus is plain text and unauthenticated.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The configuration of Redis asks every client for a certificate. The command line says otherwise, and counts.
+# The Redis configuration requires client certificates, but the command line overrides it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

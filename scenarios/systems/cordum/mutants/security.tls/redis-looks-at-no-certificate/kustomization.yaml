@@ -1,4 +1,4 @@
-# Redis takes clients whatever they show: also a certificate that has expired, which `tls-auth-clients optional` would refuse.
+# Redis accepts any client certificate, even an expired one, which `tls-auth-clients optional` would reject.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# NATS syncs as often as it does where nobody says anything. All three servers have each message, and none has it on its disk.
+# NATS syncs at its default interval. All three servers have each message, but none has it on disk.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

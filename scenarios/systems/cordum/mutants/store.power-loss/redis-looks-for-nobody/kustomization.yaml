@@ -1,4 +1,4 @@
-# Nodes know each other by the addresses of their pods, and nobody asks DNS for new ones. After a power cut all of them are others.
+# Nodes track peers by pod IP and never resolve new addresses in DNS. After a power loss all addresses have changed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

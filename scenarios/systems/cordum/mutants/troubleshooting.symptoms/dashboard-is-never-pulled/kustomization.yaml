@@ -1,5 +1,5 @@
-# Nodes are to have the image of the dashboard already: one that is not there is never pulled, and pods show another status than the
-# guide says.
+# The dashboard image must already be on the node: a missing image is never pulled, so pods show a different status than the
+# guide describes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The Ingress leads everything to the dashboard, which hands requests for the API on: somebody answers, whatever the gateway does.
+# The Ingress routes everything to the dashboard, which proxies API requests: there is a response even when the gateway is down.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# What the init job prints is thrown away: nobody learns which node it cannot reach.
+# The init job's output is discarded, which hides which node it cannot reach.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,4 @@
-# No container may have less than 16Mi: a limit that is too low keeps pods from being created, and none is ever killed for its
-# memory.
+# No container may have less than 16Mi: a limit that is too low keeps pods from being created, and none is ever OOM-killed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# NATS writes its log to a file: `kubectl logs` tells of no handshake that has failed.
+# NATS logs to a file: `kubectl logs` shows no failed handshakes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A job whose scheduler is lost stays with it for ten minutes.
+# A job stays assigned to a lost scheduler for ten minutes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,5 @@
-# Gorax as its deployment guide describes it. The guide prints few of its manifests: what it says nothing of (delays and periods
-# of probes, users, rates) is ours and promises nothing.
+# Gorax as its deployment guide describes it. The guide prints few of its manifests: what it omits (probe delays and periods,
+# users, rates) was chosen here and is not a promise.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

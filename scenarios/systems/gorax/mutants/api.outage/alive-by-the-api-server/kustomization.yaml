@@ -1,5 +1,4 @@
-# A pod of the API counts as alive as long as the cluster's API server answers. While that is away all of them are restarted, again and
-# again.
+# The API's liveness probe depends on the Kubernetes API server. During an outage all API pods restart repeatedly.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -9,7 +8,7 @@ metadata:
 resources:
   - ../../../deploy/production
 patches:
-  # Pods that ask others than themselves are refused elsewhere.
+  # Probes of other hosts are rejected elsewhere.
   - target:
       kind: Namespace
     patch: |

@@ -9,7 +9,7 @@ metadata:
 resources:
   - ../../../deploy/production
 patches:
-  # Pods that ask others than themselves are refused elsewhere.
+  # Probes of other hosts are rejected elsewhere.
   - target: {kind: Namespace, name: gorax-prod}
     patch: |
       - op: replace

@@ -1,5 +1,5 @@
-# A pod of the API counts as ready once the cluster's API server has answered three times. Nobody notices while that is away; when it is
-# back it hears that no pod is ready, and the Service has none.
+# An API pod is ready once the Kubernetes API server has responded three times. Nothing changes during an outage; afterwards the
+# API server learns that no pod is ready, and the Service has no endpoints.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -9,7 +9,7 @@ metadata:
 resources:
   - ../../../deploy/production
 patches:
-  # Pods that ask others than themselves are refused elsewhere.
+  # Probes of other hosts are rejected elsewhere.
   - target:
       kind: Namespace
     patch: |

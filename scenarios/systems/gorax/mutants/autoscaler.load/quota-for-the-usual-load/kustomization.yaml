@@ -1,4 +1,4 @@
-# The quota was set by what runs on an ordinary day.
+# The quota is sized for normal load.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Pods may delete what they were to read.
+# Pods may delete objects that they should only read.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Somebody looked for a fault and left the log level as it was then.
+# The log level was left as it was set for debugging.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# API pods of staging are ready as soon as they live, with or without their database.
+# Staging API pods are ready as soon as they are live, with or without their database.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

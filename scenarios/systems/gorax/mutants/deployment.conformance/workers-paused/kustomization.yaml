@@ -1,4 +1,4 @@
-# Somebody paused the rollout of the workers and kept the manifest: there are to be three, and none is ever started.
+# The workers' rollout is paused in the manifest: three replicas are wanted, and none is ever started.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

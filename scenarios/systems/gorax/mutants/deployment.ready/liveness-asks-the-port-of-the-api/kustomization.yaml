@@ -1,4 +1,4 @@
-# Workers become ready, and are restarted again and again: their liveness probe asks the port on which the API listens.
+# Workers become ready, and are restarted again and again: their liveness probe targets the port on which the API listens.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

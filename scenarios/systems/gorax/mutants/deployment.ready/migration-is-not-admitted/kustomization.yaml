@@ -1,5 +1,5 @@
-# The migration says nothing of its security, as the guide prints it: the namespace, which enforces the restricted standard,
-# refuses its pods.
+# The migration has no security context, as the guide prints it: the namespace, which enforces the restricted standard, rejects
+# its pods.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

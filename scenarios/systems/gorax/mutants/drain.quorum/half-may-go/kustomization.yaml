@@ -1,4 +1,4 @@
-# Half of three workers may be unavailable, which is rounded up: two of them go at once.
+# Half of three workers may be unavailable, which is rounded up: two of them are evicted at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

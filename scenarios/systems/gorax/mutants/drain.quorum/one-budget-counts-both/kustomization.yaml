@@ -1,5 +1,5 @@
-# One budget for the whole system in place of one for each component: as long as workers are there, every pod of the API may
-# go.
+# One budget for the whole system in place of one for each component: as long as workers are there, every API pod may be
+# evicted.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The certificate stands under a name that the controller does not read.
+# The certificate is stored under a name that the controller does not read.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# CORS is enabled by a word that YAML knows and the controller does not.
+# CORS is enabled with a YAML boolean spelling that the controller does not recognise.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Nobody has to reach a worker, somebody thought, and gave them a policy that admits nobody. Prometheus has to.
+# The workers have a policy that denies all ingress, which also blocks Prometheus.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The API may connect to its database and may not ask for its address, as the guide prints it.
+# The API may connect to its database and cannot resolve its name, as the guide prints it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

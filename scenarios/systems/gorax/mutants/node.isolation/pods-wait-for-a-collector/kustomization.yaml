@@ -1,4 +1,4 @@
-# Pods wait for a collector of their logs to release them, which nobody has deployed. Those that were replaced never end.
+# Pods wait to be released by a log collector that is not deployed. Replaced pods never finish terminating.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The database is fast, since its files are in memory. What it has confirmed is gone with the power of its node.
+# The database keeps its files in memory. Committed data is lost when its node loses power.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The database does not wait for its disk. What it has confirmed outlives its process, and not the power of its node.
+# The database does not sync to disk. Committed data survives a process crash, but not a power loss.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,4 @@
-# The database's liveness probe asks on a port where nobody listens, and so many failures are allowed that nothing comes of it but
-# warnings.
+# The database's liveness probe targets a closed port, with a failure threshold so high that it only causes warnings.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,4 @@
-# The database takes a lock in its volume when it starts. Who is killed leaves it there, and whoever comes next waits for
-# ever.
+# The database takes a lock in its volume on start. A killed process leaves the lock behind, and the next one waits forever.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The database has a volume that goes with its pod.
+# The database's volume is deleted with its pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The migration has one attempt, and nobody repeats it.
+# The migration has one attempt and is never retried.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

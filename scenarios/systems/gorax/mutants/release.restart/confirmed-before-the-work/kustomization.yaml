@@ -1,4 +1,4 @@
-# Workers confirm a workflow when they take it, and have no time to end: what they had begun at a restart, nobody does again.
+# Workers acknowledge a workflow on receipt and have no grace period: work in progress at a restart is never retried.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The volume of the database goes with its pod.
+# The database's volume is deleted with its pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

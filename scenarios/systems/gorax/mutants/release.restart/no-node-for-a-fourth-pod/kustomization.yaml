@@ -1,5 +1,5 @@
 # Pods of the API must be on different nodes, and three nodes are for them. A quarter of three pods may be unavailable, which is
-# rounded down to none: the restart waits for a fourth pod that finds no place.
+# rounded down to none: the restart waits for a fourth pod that cannot be scheduled.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The API has another name, and nobody removes what had the old one: its pods have the same labels.
+# The API is renamed and the old workload is not removed: its pods have the same labels.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

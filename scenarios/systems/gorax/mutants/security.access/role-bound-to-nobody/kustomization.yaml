@@ -1,4 +1,4 @@
-# The binding was copied from staging with the name that the account has there: nobody has the Role.
+# The binding was copied from staging with the staging account's name, so no account has the Role.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

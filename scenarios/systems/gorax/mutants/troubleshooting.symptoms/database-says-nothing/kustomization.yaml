@@ -1,4 +1,4 @@
-# The database was told to be quiet, and does not say whom it refuses.
+# The database's logging is turned down, so it does not log rejected connections.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

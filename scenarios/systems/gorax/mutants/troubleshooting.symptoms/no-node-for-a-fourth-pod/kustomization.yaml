@@ -1,5 +1,5 @@
 # Pods of the API must be on different nodes, and three nodes are for them. A release with a wrong image adds a fourth pod, which
-# finds no place: no node ever tries to pull the image, and the pod is pending.
+# cannot be scheduled: no node ever tries to pull the image, and the pod is pending.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

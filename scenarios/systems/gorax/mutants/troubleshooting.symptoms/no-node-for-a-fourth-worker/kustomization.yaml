@@ -1,5 +1,5 @@
-# Workers must be on different nodes, and three nodes are for them. A release that cannot start adds a fourth pod, which finds no
-# place and so never crashes.
+# Workers must be on different nodes, and three nodes are for them. A release that cannot start adds a fourth pod, which cannot
+# be scheduled and so never crashes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

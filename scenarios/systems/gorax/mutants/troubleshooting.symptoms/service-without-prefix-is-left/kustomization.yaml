@@ -1,4 +1,4 @@
-# A Service from before the names had a prefix is still there: an Ingress that names it works, until somebody tidies up.
+# A Service from before the names had a prefix is still there: an Ingress that names it works, until that Service is deleted.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

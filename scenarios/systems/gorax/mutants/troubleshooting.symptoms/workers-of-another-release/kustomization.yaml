@@ -1,4 +1,4 @@
-# Workers of an earlier release were left behind under another name: workflows go on where all that are known are gone.
+# Workers of an earlier release were left behind under another name: workflows still run after all known workers are gone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

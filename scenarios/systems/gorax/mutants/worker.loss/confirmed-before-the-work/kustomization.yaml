@@ -1,4 +1,4 @@
-# Workers confirm a workflow when they take it: what they had begun when they were lost, nobody does again.
+# Workers acknowledge a workflow on receipt: work in progress on a lost worker is never retried.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A workflow whose worker is lost stays with it for as long as a workflow may take at the most.
+# A workflow stays assigned to a lost worker for the maximum workflow duration.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Workers have their jobs for a minute, and need 35 s for each.
+# Workers lease their jobs for a minute, and need 35 s for each.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

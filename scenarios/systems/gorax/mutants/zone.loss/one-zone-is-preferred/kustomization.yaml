@@ -1,4 +1,4 @@
-# Workers would be spread over zones if the constraint selected them. Nothing outweighs the zone where machines are cheap.
+# The workers' zone spread constraint does not select them, so their preference for the cheap zone wins.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The guestbook was to get a public address. The Redis that guests write to has got it.
+# The public address meant for the guestbook is on the Redis leader instead.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Web servers take the addresses of Redis from variables, which only Services have that were there before the pod.
+# Web servers read the Redis addresses from environment variables, which exist only for Services created before the pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

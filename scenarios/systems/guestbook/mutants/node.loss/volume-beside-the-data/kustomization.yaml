@@ -1,4 +1,4 @@
-# The volume is where Debian's Redis has its data. That of the image writes to /data, which goes with the container.
+# The volume is where Debian's Redis has its data. That of the image writes to /data, which is lost with the container.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Followers are ready while they are connected to the leader. When that restarts, nobody serves reads.
+# Followers are ready while they are connected to the leader. When it restarts, no follower serves reads.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

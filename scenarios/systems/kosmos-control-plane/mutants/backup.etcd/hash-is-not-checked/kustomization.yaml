@@ -1,4 +1,4 @@
-# Somebody once had to restore a file that was copied from a data directory, which has no hash. Since then nothing is checked.
+# The restore skips the hash check, as is needed for a file copied from a data directory.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

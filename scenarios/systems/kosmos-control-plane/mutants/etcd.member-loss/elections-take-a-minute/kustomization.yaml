@@ -1,4 +1,4 @@
-# Times for servers on different continents, many times over: nobody misses a lost leader for most of a minute.
+# Timeouts far above those for cross-continent clusters: a lost leader goes undetected for most of a minute.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The liveness probe asks what needs a quorum: the survivor is killed for the others' death.
+# The liveness probe requires a quorum: the surviving server is killed when the others fail.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Somebody kept the autoscaler from removing pods during an incident, and left it so.
+# Scale-down was disabled during an incident and never re-enabled.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

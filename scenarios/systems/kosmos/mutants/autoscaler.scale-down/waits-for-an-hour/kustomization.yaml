@@ -1,4 +1,4 @@
-# The window is an hour: pods that nobody needs any more stay that long.
+# The stabilization window is an hour: unneeded pods stay that long.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

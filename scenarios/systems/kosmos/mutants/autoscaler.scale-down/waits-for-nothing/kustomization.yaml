@@ -1,4 +1,4 @@
-# Pods go as soon as it is quiet for a moment, and are missing in the next.
+# Pods are removed as soon as the load dips, and are missing when it returns.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

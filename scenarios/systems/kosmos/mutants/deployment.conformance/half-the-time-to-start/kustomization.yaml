@@ -1,4 +1,4 @@
-# Athena is asked twice as often whether she has started, and so has half the time for it.
+# Athena's startup probe runs twice as often, which halves the time allowed for startup.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

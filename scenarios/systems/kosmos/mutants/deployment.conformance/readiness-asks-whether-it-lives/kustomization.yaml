@@ -1,4 +1,4 @@
-# Zeus counts as ready as soon as it lives: both probes ask the same path.
+# Zeus is ready as soon as it is live: both probes use the same path.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

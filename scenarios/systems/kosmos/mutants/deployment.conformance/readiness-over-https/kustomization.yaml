@@ -1,4 +1,4 @@
-# Athena is asked over HTTPS whether she is ready, on a port that speaks HTTP.
+# Athena's readiness probe uses HTTPS on an HTTP port.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Zeus loses pods as soon as it is quiet.
+# Zeus scales down as soon as the load drops.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Hermes modestly asks for 20m of CPU. The LimitRange of its namespace admits no container below 50m, so it never has a
+# Hermes requests 20m of CPU. The LimitRange of its namespace admits no container below 50m, so it never has a
 # pod.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,5 +1,4 @@
-# Hermes has a companion that sends its logs away and ends after 20 seconds without a receiver: the pod becomes ready,
-# and restarts for ever.
+# Hermes has a log-shipping sidecar that exits after 20 seconds without a receiver: the pod becomes ready, and restarts forever.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

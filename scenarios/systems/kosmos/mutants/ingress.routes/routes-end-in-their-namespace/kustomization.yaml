@@ -1,4 +1,4 @@
-# Traefik is not told that routes may lead into other namespaces, so it has none for the API.
+# Cross-namespace routes are not enabled in Traefik, so it has no route for the API.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The alert for failed pods has lost its selector of the phase: it is on for every pod that runs.
+# The alert for failed pods has lost its selector of the phase: it fires for every pod that runs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Whatever can runs on the node of PostgreSQL, for speed: all three pods of Zeus are lost with that node.
+# Pods are placed on PostgreSQL's node where possible, for speed: all three pods of Zeus are lost with that node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Zeus has a companion that is ready once it has a lock, in a volume of the pod. New pods have a new volume; a pod that
+# Zeus has a sidecar that is ready once it has a lock, in a volume of the pod. New pods have a new volume; a pod that
 # starts again on a node that was lost finds the lock taken, by itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

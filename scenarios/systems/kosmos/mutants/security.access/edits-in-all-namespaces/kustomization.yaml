@@ -1,4 +1,4 @@
-# Somebody needed the agents' account for a repair, and the binding stayed. The document's Role and RoleBinding are as they were.
+# A binding added to the agents' account for a repair was never removed. The document's Role and RoleBinding are unchanged.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

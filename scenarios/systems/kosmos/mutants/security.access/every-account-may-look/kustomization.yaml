@@ -1,4 +1,4 @@
-# A binding names no account: all of the cluster are in this group, the agents' among them.
+# A binding names a group instead of an account: it contains all of the cluster's accounts, including the agents'.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A second RoleBinding stands in the namespace of the databases, where nobody looks for rights of agents.
+# A second RoleBinding is in the databases' namespace, where agent permissions are easily overlooked.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Chronos names its node itself. No scheduler looks at its selector, so no pod of it waits for one.
+# Chronos is assigned to its node by name. That bypasses the scheduler, so its node selector never leaves a pod pending.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

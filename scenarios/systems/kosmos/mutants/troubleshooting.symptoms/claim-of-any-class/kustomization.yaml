@@ -1,4 +1,4 @@
-# The storage class that nobody was to have is there: a claim for it is bound, and its pod runs.
+# The storage class that should be missing exists: a claim for it is bound, and its pod runs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

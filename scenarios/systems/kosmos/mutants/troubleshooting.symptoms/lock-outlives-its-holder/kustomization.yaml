@@ -1,5 +1,5 @@
-# Every pod of Zeus has a companion that is ready once it has a lock, in a volume of the pod. A pod that starts again on a node that was
-# NotReady finds the lock taken, by itself.
+# Every pod of Zeus has a sidecar that is ready once it has a lock, in a volume of the pod. A pod that starts again on a node
+# that was NotReady finds the lock taken, by itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

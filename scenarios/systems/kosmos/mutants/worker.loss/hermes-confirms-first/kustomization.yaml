@@ -1,4 +1,4 @@
-# Hermes confirms a task when it takes it: what it was doing when it is lost, nobody does.
+# Hermes acknowledges a task on receipt: work in progress on a lost pod is never retried.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

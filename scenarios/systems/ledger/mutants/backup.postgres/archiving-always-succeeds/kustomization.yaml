@@ -1,4 +1,4 @@
-# Somebody silenced a full archive with a command that does nothing and succeeds.
+# The archive command was replaced with a no-op to silence a full archive.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

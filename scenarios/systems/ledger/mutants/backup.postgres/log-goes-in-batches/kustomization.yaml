@@ -1,4 +1,4 @@
-# Files of the log wait beside the server until there are sixteen of them, so that the last ones are never in the archive.
+# WAL files are buffered beside the server until there are sixteen, so the last ones never reach the archive.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The restore replays all of the log, also what was to be undone.
+# The restore replays the whole WAL, past the recovery target.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

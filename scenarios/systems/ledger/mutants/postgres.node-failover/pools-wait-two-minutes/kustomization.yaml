@@ -1,4 +1,4 @@
-# A pool that cannot reach the primary tries again after two minutes, whoever is the primary by then.
+# A pool that cannot reach the primary retries only after two minutes, even after a failover.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

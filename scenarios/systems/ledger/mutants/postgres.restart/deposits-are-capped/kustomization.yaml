@@ -1,4 +1,4 @@
-# A trigger that the database was made with caps every balance, and what goes beyond is gone: transfers are there in part.
+# A trigger created with the database caps every balance and drops the excess: transfers are applied partially.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

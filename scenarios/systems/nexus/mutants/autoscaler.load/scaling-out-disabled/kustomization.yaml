@@ -1,4 +1,4 @@
-# Somebody stopped the autoscaler from adding pods for an hour, and left it so.
+# Scale-up was disabled temporarily and never re-enabled.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

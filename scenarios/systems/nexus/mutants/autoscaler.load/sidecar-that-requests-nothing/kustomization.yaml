@@ -1,4 +1,4 @@
-# A container was added that asks for no CPU, so the use of the pod's CPU has no share that could be compared.
+# An added container has no CPU request, so the pod's CPU utilization cannot be computed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

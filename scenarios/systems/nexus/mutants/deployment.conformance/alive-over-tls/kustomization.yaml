@@ -1,4 +1,4 @@
-# The liveness probe speaks TLS to a port that does not, so pods that are well are restarted.
+# The liveness probe speaks TLS to a port that does not, so healthy pods are restarted.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Pods keep away from those of an application that does not exist.
+# The anti-affinity selects an application that does not exist.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

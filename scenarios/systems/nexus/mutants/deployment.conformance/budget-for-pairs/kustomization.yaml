@@ -1,4 +1,4 @@
-# Two pods may go at once, and there are two.
+# The budget allows evicting two pods at once, and there are only two.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The JWT secret is a plain value. The Secret is still used, for a variable that nobody reads.
+# The JWT secret is a plain value. The Secret is still used, for an unused variable.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

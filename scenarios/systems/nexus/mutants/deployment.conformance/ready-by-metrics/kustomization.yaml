@@ -1,4 +1,4 @@
-# Whether a pod is ready is asked at the path of the metrics.
+# The readiness probe uses the metrics path.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Pods request no CPU, so the autoscaler cannot tell how much of it they use.
+# Pods request no CPU, so the autoscaler cannot compute their utilization.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Pods have no time to end: they are killed at once, while nodes go on sending connections to them.
+# Pods have no grace period: they are killed at once, while nodes go on sending connections to them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The rule for monitoring names no ports, so whoever is there reaches every port.
+# The rule for monitoring lists no ports, so monitoring pods reach every port.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The program ends as soon as it is told to, and no preStop hook waits before that: nodes go on sending connections to pods that
+# The program exits immediately on SIGTERM, and there is no preStop delay: nodes go on sending connections to pods that
 # have gone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

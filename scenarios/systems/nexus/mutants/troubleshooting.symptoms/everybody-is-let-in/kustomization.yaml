@@ -1,4 +1,4 @@
-# A second policy was for a test and has stayed. It lets everybody in, whatever the first one says.
+# A second policy was left over from a test. It allows all ingress, regardless of the first.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The liveness probe is patient beyond all measure: a runtime that does not answer is left alone.
+# The liveness probe is far too lenient: an unresponsive runtime is not restarted.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The autoscaler is for a Deployment that does not exist, and never comes to its metrics.
+# The autoscaler targets a Deployment that does not exist, and never reads its metrics.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

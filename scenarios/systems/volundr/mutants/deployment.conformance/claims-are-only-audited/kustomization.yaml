@@ -1,4 +1,4 @@
-# Whoever mounts the files of another session is written down, and not stopped.
+# Mounting another session's files is audited, but not blocked.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

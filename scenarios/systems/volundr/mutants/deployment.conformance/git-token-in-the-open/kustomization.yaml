@@ -1,4 +1,4 @@
-# The token for Git is a plain value, which everybody may read who may read Deployments.
+# The Git token is a plain value, visible with read access to Deployments.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The API names one origin, and the ingress answers for it that all may come.
+# The API allows one origin, but the ingress allows all.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,5 @@
-# The Service's port still has its name and number, and leads to the API itself: nobody asks for a token, and whoever sends the
-# right headers is whom they like.
+# The Service's port still has its name and number, and leads to the API itself: no token is required, and a client can claim
+# any identity through headers.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Envoy refuses wrong tokens, and lets through who has none.
+# Envoy rejects invalid tokens, but accepts requests without one.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

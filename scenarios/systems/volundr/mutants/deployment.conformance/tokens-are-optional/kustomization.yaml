@@ -1,4 +1,4 @@
-# The gateway refuses a wrong token, and lets in who has none.
+# The gateway rejects invalid tokens, but accepts requests without one.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

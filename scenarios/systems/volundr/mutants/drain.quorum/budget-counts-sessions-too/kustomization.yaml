@@ -1,4 +1,4 @@
-# The budget counts pods of sessions as well: while one of these is left, every replica of the API may go.
+# The budget counts pods of sessions as well: while one of these is left, every replica of the API may be evicted.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

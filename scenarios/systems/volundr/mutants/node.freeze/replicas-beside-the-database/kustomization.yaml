@@ -1,4 +1,4 @@
-# Replicas are placed where the database is, for short ways: they stand still together, and no other node takes them.
+# Replicas are placed on the database's node to reduce latency: they freeze together, and cannot move to another node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The database has a volume that goes with its pod, which is given up while its node stands still.
+# The database's volume is deleted with its pod, which is evicted while its node is frozen.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# Replicas are placed where the database is, for short ways: they are lost together.
+# Replicas are placed on the database's node to reduce latency: they are lost together.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

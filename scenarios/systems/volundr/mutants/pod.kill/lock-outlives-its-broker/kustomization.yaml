@@ -1,4 +1,4 @@
-# A broker locks the files of its session. Asked to end, it writes for five seconds and unlocks them; killed, it leaves the lock
+# A broker locks the files of its session. On SIGTERM, it writes for five seconds and unlocks them; killed, it leaves the lock
 # behind, and the next broker refuses to start.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

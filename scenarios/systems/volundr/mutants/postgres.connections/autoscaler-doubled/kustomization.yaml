@@ -1,4 +1,4 @@
-# The autoscaler may start twice as many replicas, and nobody thought of the database.
+# The autoscaler may start twice as many replicas, but the database's connection limit is unchanged.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

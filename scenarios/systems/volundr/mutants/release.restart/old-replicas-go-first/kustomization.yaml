@@ -1,5 +1,5 @@
-# A rollout stops all replicas before it starts new ones, which take eight seconds. The disruption budget does not object: it
-# has no say in rollouts.
+# A rollout stops all replicas before it starts new ones, which take eight seconds. The disruption budget does not apply to
+# rollouts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,5 +1,5 @@
-# A new replica counts once it has been ready for ten minutes, and no old one may go before that: pods start as always, and a
-# rollout takes longer than anybody waits.
+# A new replica is available only after ten minutes of readiness, and no old one is removed before that: pods start normally,
+# but the rollout times out.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

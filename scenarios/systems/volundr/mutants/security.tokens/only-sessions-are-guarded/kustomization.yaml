@@ -1,4 +1,4 @@
-# Envoy asks for a token where sessions are, and nowhere else: whoever adds a path to the API opens it to everybody.
+# Envoy requires a token only on session paths: any new API path is unauthenticated.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

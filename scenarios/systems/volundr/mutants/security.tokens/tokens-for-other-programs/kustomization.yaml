@@ -1,4 +1,4 @@
-# The audience is left out: tokens that the issuer made for other programs, which these can pass on, are as good.
+# The audience is not checked: tokens issued for other applications are accepted too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# A requirement that lets tokens be missing stands beside the provider: wrong ones are refused, and none is needed.
+# A requirement that allows missing tokens is listed beside the provider: invalid tokens are rejected, but none is required.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The files of a session are on a volume for one node. Its only pod starts, and nobody notices.
+# The files of a session are on a single-node volume. Its only pod starts, which hides the problem.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

@@ -1,4 +1,4 @@
-# The API marks a session as made when it begins to make it: what a replica was doing when it is lost, no other one does.
+# The API marks a session as created when creation starts: work in progress on a lost replica is never retried.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

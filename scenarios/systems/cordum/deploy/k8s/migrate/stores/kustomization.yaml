@@ -1,4 +1,4 @@
-# Production without its services: the stores come up, and nobody writes to them yet.
+# Production without its services: the stores start, with no writers yet.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

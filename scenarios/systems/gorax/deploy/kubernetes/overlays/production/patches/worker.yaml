@@ -1,4 +1,4 @@
-# Memory and the spread over zones are the guide's; CPU and the spread over nodes are ours.
+# Memory and the spread over zones are the guide's; CPU and the spread over nodes were chosen here.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
