@@ -6,7 +6,7 @@
 //! - A drain as the scenarios do it, against `kubectl drain` on the same cluster. Each drains the worker that has the most
 //!   pods at that moment, since pods do not move back.
 //!
-//! Prints figures and judges nothing: they depend on the machine. Needs what `gauntlet run` needs.
+//! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs.
 
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_cluster::progress::Quiet;
@@ -39,10 +39,10 @@ const DRAINED_WITHIN: Duration = Duration::from_secs(180);
 fn main() -> ExitCode {
     // This program is the cluster's server and the agent inside it too.
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::asked() {
+    if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
-    if let Some(arguments) = cordum_standins::asked() {
+    if let Some(arguments) = cordum_standins::standin_arguments() {
         return cordum_standins::dispatch(arguments);
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -101,7 +101,7 @@ async fn bench(name: &str) -> Result<()> {
 }
 
 async fn drains(contract: &Contract, workloads: &[Workload], deployed: &Deployed, kubeconfig: &Path) -> Result<()> {
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let (mut gauntlet_times, mut kubectl_times) = (Vec::new(), Vec::new());
     for _ in 0..DRAINS {
         for by_kubectl in [false, true] {
             let node = fullest(deployed).ok_or("no worker has pods")?;
@@ -112,12 +112,12 @@ async fn drains(contract: &Contract, workloads: &[Workload], deployed: &Deployed
                 nodes::cordon(deployed.cluster.access(), &node).await?;
                 nodes::empty(deployed.cluster.access(), &deployed.view, &node, DRAINED_WITHIN, &Quiet).await?;
             }
-            if by_kubectl { &mut theirs } else { &mut ours }.push(start.elapsed());
+            if by_kubectl { &mut kubectl_times } else { &mut gauntlet_times }.push(start.elapsed());
             nodes::uncordon(deployed.cluster.access(), &node).await?;
             steady(contract, workloads, deployed).await?;
         }
     }
-    line("drain of a node, against kubectl drain", median(&mut ours), median(&mut theirs));
+    line("drain of a node, against kubectl drain", median(&mut gauntlet_times), median(&mut kubectl_times));
     Ok(())
 }
 
@@ -171,19 +171,19 @@ struct Stages(Arc<Mutex<Duration>>);
 
 impl Stages {
     fn took(&self) -> Duration {
-        *self.0.lock().expect("nobody panics while holding it")
+        *self.0.lock().expect("the lock is not poisoned")
     }
 }
 
 impl Consumer for Stages {
     fn consume(&mut self, record: &Record) {
         if let Event::StageFinished { stage: Stage::Apply | Stage::SteadyState, took_ms } = &record.event {
-            *self.0.lock().expect("nobody panics while holding it") += Duration::from_millis(*took_ms);
+            *self.0.lock().expect("the lock is not poisoned") += Duration::from_millis(*took_ms);
         }
     }
 }
 
-/// The soonest that the probes of these objects let them be steady.
+/// The minimum time to steady state that the probes of these objects allow.
 fn floor(objects: &[Value]) -> Duration {
     let slowest = |kind: &str| {
         let workloads = objects.iter().filter(|object| object["kind"] == *kind);

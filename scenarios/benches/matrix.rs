@@ -1,10 +1,10 @@
 //! How fast a network matrix is probed: `cargo bench -p scenarios --bench matrix`.
 //!
-//! 20 pods × 20 pods × 6 ports, where a policy denies everything to half of the pods, so that half of the cells is
-//! silence that has to be listened to: all at once, as the scenario does it, against the same cells by one `kubectl exec`
-//! each. Of the latter a sample is measured, and the rest extrapolated from it.
+//! 20 pods × 20 pods × 6 ports. A policy denies all ingress to half of the pods, so half of the probes must wait for
+//! their timeout. Compares probing all cells at once, as the scenario does, with one `kubectl exec` per cell. The
+//! latter is extrapolated from a sample.
 //!
-//! Prints figures and judges nothing: they depend on the machine. Needs what `gauntlet run` needs, and `kubectl`.
+//! Prints timings without judging them: they depend on the machine. Needs what `gauntlet run` needs, and `kubectl`.
 
 use gauntlet_cluster::probe::Target;
 use gauntlet_cluster::progress::Quiet;
@@ -38,10 +38,10 @@ const SAMPLE: usize = 24;
 fn main() -> ExitCode {
     // This program is the cluster's server and the agent inside it too.
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::asked() {
+    if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
-    if let Some(arguments) = cordum_standins::asked() {
+    if let Some(arguments) = cordum_standins::standin_arguments() {
         return cordum_standins::dispatch(arguments);
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -74,20 +74,20 @@ async fn measure(cluster: &dyn Cluster) -> Result<()> {
     let start = Instant::now();
     let sweep = sweeps::ask(cluster.access(), &members, &cells, PATIENCE).await;
     let at_once = start.elapsed();
-    if let Some(trouble) = sweep.errors.first() {
-        return Err(trouble.clone().into());
+    if let Some(error) = sweep.errors.first() {
+        return Err(error.clone().into());
     }
     let mut seen: BTreeMap<Seen, usize> = BTreeMap::new();
     sweep.seen.values().for_each(|seen_there| *seen.entry(*seen_there).or_default() += 1);
-    let told: Vec<String> = seen.iter().map(|(seen, n)| format!("{n} {seen}")).collect();
+    let counts: Vec<String> = seen.iter().map(|(seen, n)| format!("{n} {seen}")).collect();
     println!(
-        "{PODS} × {PODS} pods × {} ports: {count} cells ({}), silence is listened to for {PATIENCE:?}",
+        "{PODS} × {PODS} pods × {} ports: {count} cells ({}), probe timeout {PATIENCE:?}",
         PORTS.len(),
-        told.join(", ")
+        counts.join(", ")
     );
     println!("all at once: {:.2} s", at_once.as_secs_f64());
 
-    // Evenly over all cells, so that the sample has the same share of silence.
+    // Spread evenly over all cells, so that the sample has the same share of timeouts.
     let all: Vec<(usize, &Target)> =
         cells.iter().flat_map(|(prober, targets)| targets.iter().map(move |target| (*prober, target))).collect();
     let sample: Vec<(usize, &Target)> =

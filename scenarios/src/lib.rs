@@ -1,30 +1,30 @@
 //! The scenarios.
 //!
-//! - [`registry`]: every scenario there is
+//! - [`registry`]: the list of all scenarios
 //! - [`running`]: which containers run, and which were restarted
-//! - [`workload`]: clients inside the cluster, and what their histories say
-//! - [`steps`]: steps that the contract documents, taken one after the other
+//! - [`workload`]: in-cluster clients, and checks of their histories
+//! - [`steps`]: runs the steps documented in the contract, in order
 //! - [`deployment`]: the deployment itself, without any fault
-//! - [`replacement`]: pods are replaced, by a restart or by their loss
+//! - [`replacement`]: pod replacement, by restart or pod loss
 //! - [`redis`]: losing a primary of a Redis Cluster
 //! - [`postgres`]: losing the server of a database
 //! - [`etcd`]: losing members of an etcd, and its quorum
 //! - [`nats`]: losing peers of a JetStream cluster, and its quorum
 //! - [`drain`]: draining nodes without losing a quorum
-//! - [`network`]: who reaches whom
-//! - [`security`]: what pods and their accounts may do
-//! - [`volumes`]: who shares volumes, and what outlives its claim
-//! - [`monitoring`]: what a Prometheus sees
-//! - [`ingress`]: the way in from outside
+//! - [`network`]: connectivity between pods
+//! - [`security`]: privileges of pods and their service accounts
+//! - [`volumes`]: volume sharing, and retention after a claim is deleted
+//! - [`monitoring`]: Prometheus targets, metrics and alerts
+//! - [`ingress`]: routing of external traffic
 //! - [`node`]: losing nodes and zones
 //! - [`api`]: losing the API server
-//! - [`autoscaler`]: more load than the pods can take
-//! - [`troubleshooting`]: symptoms that the document knows, and their causes
-//! - [`procedures`]: commands of the document, as they are printed
-//! - [`worker`]: losing those who do the work of clients
-//! - [`backup`]: backups that run by themselves, and the way back
+//! - [`autoscaler`]: scaling under overload
+//! - [`troubleshooting`]: documented symptoms and their causes
+//! - [`procedures`]: documented commands, run verbatim
+//! - [`worker`]: losing the workers that process clients' jobs
+//! - [`backup`]: scheduled backups, and restores
 //!
-//! Nothing here names a system: what a scenario needs to know, the contract says.
+//! No scenario names a system: everything specific to one comes from the contract.
 
 pub mod api;
 pub mod autoscaler;
@@ -56,7 +56,7 @@ mod mutants;
 #[cfg(test)]
 use gauntlet_systems as systems;
 
-/// Compiles the example on that page.
+/// Compiles the example in `docs/adding-a-scenario.md`.
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/adding-a-scenario.md")]
 pub struct AddingAScenario;

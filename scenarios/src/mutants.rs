@@ -1,4 +1,4 @@
-//! Tests of the bundled mutants: each scenario, promise and check has one, so that nothing is checked by what cannot fail.
+//! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail.
 
 use crate::registry;
 use crate::systems;
@@ -23,7 +23,7 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
-    // A symptom that never shows cannot go either.
+    // A symptom that never appears cannot disappear either.
     let is_whole = |it: &AcceptedFailure| it.check.as_ref().is_none_or(|check| check.ends_with(names::SYMPTOM_SHOWS));
     promise.judged_in.is_some() || accepted.any(|it| it.promise.value == id && it.subject.is_none() && is_whole(it))
 }

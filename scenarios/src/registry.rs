@@ -1,4 +1,4 @@
-//! Every scenario there is. The command line and the tests take them from here and nowhere else.
+//! The list of all scenarios, and the only source of them for the command line and the tests.
 
 use crate::api::ApiServerOutage;
 use crate::autoscaler::{AutoscalerLoad, AutoscalerScaleDown};
@@ -81,7 +81,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn a_run_needs_what_its_scenarios_need_that_apply() {
+    fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
         use Capability::{DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, StopApi, StopNode};
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
@@ -96,7 +96,7 @@ mod tests {
         }
     }
 
-    /// Reports say with this why a promise was not judged.
+    /// Reports rely on this to explain why a promise was not judged.
     #[test]
     fn promises_of_bundled_systems_are_judged_by_scenarios_that_exist() {
         let names: BTreeSet<&str> = all().into_iter().map(|scenario| scenario.info().name).collect();
@@ -106,7 +106,7 @@ mod tests {
                 let judges = deployment.judges();
                 let unknown = judges.values().flatten().find(|scenario| !names.contains(scenario.as_str()));
                 assert_eq!(unknown, None, "{system}");
-                // Some symptoms only programs show that are not public.
+                // Some symptoms appear only with programs that are not public.
                 let promises = deployment.promises().filter(|promise| !promise.id.starts_with("troubleshooting"));
                 for promise in promises {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);

@@ -1,4 +1,4 @@
-//! What runs in each pod, and what was started again in the meantime. Pure.
+//! Tracks the container running in each pod, and detects restarts. Pure.
 
 use gauntlet_core::finding::Restart;
 use k8s_openapi::api::core::v1::ContainerStatus;
@@ -13,7 +13,7 @@ pub type Running = BTreeMap<String, Instance>;
 pub struct Instance {
     pub id: Option<String>,
     pub restarts: i32,
-    /// When the one before it ended, or else when it began, in milliseconds since 1970.
+    /// When the previous container exited, or else when this one started, in milliseconds since 1970.
     pub since_ms: Option<u64>,
 }
 
@@ -30,7 +30,7 @@ fn since(status: &ContainerStatus) -> Option<&Time> {
     ended.or_else(|| status.state.as_ref()?.running.as_ref()?.started_at.as_ref())
 }
 
-/// The containers that are not those that they were.
+/// The containers that were restarted, replaced or removed.
 pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
     let restart = |(pod, was): (&String, &Instance)| {
         let now = now.get(pod);
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_was_when_the_container_before_it_ended() {
+    fn restart_time_is_when_the_previous_container_exited() {
         let status = |state, last| {
             let status = json!({"name": "c", "image": "i", "imageID": "i", "ready": true, "restartCount": 1,
                 "containerID": "new", "state": state, "lastState": last});

@@ -1,5 +1,5 @@
-//! Steps that a contract documents, such as the way back from a backup or the way from one overlay to another. Nothing is done that the
-//! contract does not say.
+//! Runs the steps that a contract documents, such as a restore from a backup or a migration between overlays. Only
+//! steps in the contract are run.
 
 use crate::backup::names;
 use crate::backup::take::await_end;
@@ -21,24 +21,24 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What steps are a part of.
+/// The procedure that the steps belong to.
 #[derive(Clone, Copy)]
 pub struct Procedure<'a> {
     pub ctx: &'a ScenarioContext,
-    /// As the timeline calls it, such as `restore`.
+    /// The name in the timeline, such as `restore`.
     pub name: &'a str,
     pub namespace: &'a str,
-    /// The workload in whose pods commands run; without it, the one that a pod has its name from.
+    /// The workload in whose pods commands run; if `None`, it is derived from the pod's name.
     pub workload: Option<&'a str>,
     /// How long each step may take.
     pub within: Duration,
     /// The time of the backup that `{time}` stands for.
     pub time: &'a str,
-    /// Tells its jobs from those of others.
+    /// Part of this procedure's Job names, to keep them unique.
     pub part: &'a str,
 }
 
-/// Why a step did not come to its end: it did not do what it is for, or Gauntlet could not take it.
+/// Why a step did not complete: it failed, or Gauntlet could not run it.
 enum Stopped {
     Failed(String),
     Error(Error),
@@ -63,10 +63,10 @@ fn describe(step: &RestoreStep) -> String {
 }
 
 impl Procedure<'_> {
-    /// Takes all steps: the first that failed, where one did.
+    /// Runs the steps in order. The inner error describes the first step that failed.
     ///
     /// # Errors
-    /// Gauntlet could not take a step.
+    /// Gauntlet could not run a step.
     pub async fn take(self, steps: &[RestoreStep]) -> Result<Result<(), Finding>, Error> {
         for (number, step) in steps.iter().enumerate() {
             let (place, of, action) = (number + 1, steps.len(), describe(step));
@@ -134,7 +134,7 @@ impl Procedure<'_> {
         let gone = |snapshot: &Snapshot| {
             let is_it = |name: String, of: Option<String>| name == job && of.as_deref() == Some(self.namespace);
             match snapshot.jobs.iter().any(|found| is_it(found.name_any(), found.namespace())) {
-                true => Err("it is still there".to_owned()),
+                true => Err("it still exists".to_owned()),
                 false => Ok(()),
             }
         };
@@ -167,13 +167,14 @@ impl Procedure<'_> {
         let uid = ctx.view().snapshot().pods.iter().find(is_it).and_then(|it| it.uid());
         let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), self.namespace);
         let deleted = api.delete(pod, &DeleteParams::default()).await;
-        drop(deleted.map_err(|error| Stopped::Failed(gauntlet_cluster::access::said(&error)))?);
-        // A watch tells of it a moment later: until then the next step would take the old pod for the one that it awaits.
+        drop(deleted.map_err(|error| Stopped::Failed(gauntlet_cluster::access::error_message(&error)))?);
+        // The watch lags. Without this wait the next step would mistake the old pod for its replacement.
         let leaves = |snapshot: &Snapshot| {
             let stays = |it: &Arc<Pod>| it.uid() == uid && it.metadata.deletion_timestamp.is_none();
-            if snapshot.pods.iter().any(stays) { Err("it stays".to_owned()) } else { Ok(()) }
+            if snapshot.pods.iter().any(stays) { Err("it is not terminating".to_owned()) } else { Ok(()) }
         };
-        let left = ctx.view().until(&format!("{pod} to leave"), Duration::from_secs(60), ctx.progress(), leaves).await;
+        let left =
+            ctx.view().until(&format!("{pod} to be deleted"), Duration::from_secs(60), ctx.progress(), leaves).await;
         left.map_err(Stopped::Error)
     }
 
@@ -194,7 +195,7 @@ impl Procedure<'_> {
     async fn apply_overlay(self, path: &str) -> Result<(), Stopped> {
         let objects = self.ctx.objects_of(path).await?;
         let policies: Vec<Value> = objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
-        // Clients are let in as soon as others are shut out.
+        // Allow Gauntlet's clients in the same apply that adds the new NetworkPolicies.
         let objects = [objects, pods::policies_of_services(&self.ctx.endpoints, &policies)].concat();
         match apply::apply_or_refusals(self.ctx.access(), &self.ctx.run, objects).await {
             Ok(_) => Ok(()),
@@ -219,6 +220,6 @@ impl Procedure<'_> {
         if output.success() {
             return Ok(());
         }
-        Err(Stopped::Failed(format!("it ended with {}: {}", output.code, output.stderr.trim())))
+        Err(Stopped::Failed(format!("it exited with {}: {}", output.code, output.stderr.trim())))
     }
 }

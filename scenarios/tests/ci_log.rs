@@ -1,5 +1,5 @@
-//! How much a log in CI has of a run of all scenarios. No recorded run has them all, so the events are made up: of each scenario that
-//! applies to Cordum, with as many faults, checks and metrics as real ones have, and with a longer wait.
+//! Tests the size of the CI log of a run of all scenarios. No recorded run has them all, so the events are synthetic:
+//! for each scenario that applies to Cordum, as many faults, checks and metrics as real ones have, and a longer wait.
 
 use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 const MOST_LINES: usize = 120;
 const WIDEST: usize = 160;
 
-/// Faults and held checks of each scenario; some have a dozen of the ones, and dozens of the others.
+/// Faults and held checks per scenario; some real ones have a dozen faults and dozens of checks.
 const FAULTS: usize = 3;
 const CHECKS: usize = 20;
 
@@ -43,8 +43,8 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
     })
 }
 
-/// A scenario from its beginning to its verdict. `said` is what a broken check saw, if there is one.
-fn events(scenario: &dyn Scenario, promise: &str, said: Option<&str>) -> Vec<Event> {
+/// The events of a scenario from start to verdict. `failure` is the message of a broken check, if any.
+fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<Event> {
     let info = scenario.info();
     let name = || info.name.to_owned();
     let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
@@ -74,7 +74,7 @@ fn events(scenario: &dyn Scenario, promise: &str, said: Option<&str>) -> Vec<Eve
         let check = Check::new(info.name, &format!("check-{number}"), promise);
         seen.checks.push(check.held(Finding::AsExpected).with(unavailability(number)));
     }
-    let broken = said.map(|said| Check::new(info.name, "broken", promise).broken(Finding::message(said)));
+    let broken = failure.map(|failure| Check::new(info.name, "broken", promise).broken(Finding::message(failure)));
     seen.checks.extend(broken);
     events.extend(seen.checks.iter().map(|result| Event::Checked { scenario: name(), result: result.clone() }));
     events.push(finished(info.name, seen.judge(), seen));
@@ -91,7 +91,7 @@ fn waiting(scenario: &str, waited_ms: u64) -> Event {
     }
 }
 
-/// Of a client of its own, whose name is as long as those of endpoints are: three of them do not fit into a line.
+/// A metric for a distinct client, with a name as long as an endpoint's: three of them do not fit on a line.
 fn unavailability(number: usize) -> Metric {
     let client = Subject::client(format!("endpoint https://gateway.cordum.example/{number}"));
     Metric { subject: Some(client), ..Metric::seconds(names::LONGEST_UNAVAILABILITY, 9.1).limit(12.0) }
@@ -108,8 +108,8 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
     }
 }
 
-/// All lines that a run of Cordum leaves in a log. `said` is what broken checks saw, one in each of the first scenarios.
-fn log(said: &[String]) -> Vec<String> {
+/// The log lines of a run of Cordum. `failures` are the messages of broken checks, one in each of the first scenarios.
+fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum").unwrap().contract;
     let deployment = contract.deployment(Some("production")).unwrap();
     let all = registry::all();
@@ -131,10 +131,10 @@ fn log(said: &[String]) -> Vec<String> {
         .collect();
     let promise = promises[0].id.clone();
     let mut run = vec![header(&names, promises), Event::StageFinished { stage: Stage::SteadyState, took_ms: 61_500 }];
-    let mut said = said.iter().map(String::as_str);
+    let mut failures = failures.iter().map(String::as_str);
     for scenario in all {
         match plan::applies(scenario, deployment) {
-            Ok(()) => run.extend(events(scenario, &promise, said.next())),
+            Ok(()) => run.extend(events(scenario, &promise, failures.next())),
             Err(message) => {
                 let verdict = Verdict::Skipped { reason: SkipReason::NotApplicable { message } };
                 run.push(finished(scenario.info().name, verdict, Observations::default()));
@@ -144,7 +144,7 @@ fn log(said: &[String]) -> Vec<String> {
     run.push(Event::RunFinished { exit: ExitCode::Passed, took_ms: 5_400_000 });
     let mut at_ms = 1_000_000;
     let record = |event: Event| {
-        // What is awaited is an event each minute, and nothing else happens meanwhile.
+        // A wait emits one event a minute, and nothing else happens meanwhile.
         at_ms += if matches!(event, Event::Waiting { .. }) { 60_000 } else { 1 };
         Record::new(at_ms, event)
     };
@@ -168,9 +168,9 @@ fn a_run_of_all_scenarios_that_pass_takes_fewer_than_120_lines() {
 #[test]
 fn no_line_of_a_log_is_wider_than_160_letters() {
     // Cut between words, inside of one, and where a word ends with the line.
-    let said =
+    let failures =
         ["a ".repeat(300), format!(" {}", "a ".repeat(300)), "x".repeat(600), "many words of any length ".repeat(30)];
-    let lines = log(&said);
+    let lines = log(&failures);
     let wide: Vec<&String> = lines.iter().filter(|line| line.chars().count() > WIDEST).collect();
     assert!(wide.is_empty(), "{wide:#?}");
     assert!(lines.iter().any(|line| line.ends_with('…')), "nothing was cut");

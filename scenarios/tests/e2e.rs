@@ -32,25 +32,26 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-/// The day of all tests: what a contract accepts up to some other day is accepted.
+/// The fixed date of all tests, so that a contract's accepted failures do not expire.
 const DAY: &str = "2026-01-01";
 
 /// Scenarios that take several minutes each, and run only when they are asked for.
 const LONG: [&str; 4] = ["nats.quorum-loss", "nats.partition", "autoscaler.scale-down", "release.migrate"];
 
-/// Scenarios that need a capability and inject no fault, or one that no cluster makes ineffective: commands that people run.
+/// Scenarios that need a capability but inject no fault, or only documented commands, which no cluster can make
+/// ineffective.
 const ONLY_LOOK: [&str; 4] = ["security.pods", "security.access", "volumes.promises", "procedures.printed"];
 
-/// Scenarios whose faults need no power over the cluster but that of deleting and changing what is deployed.
+/// Scenarios whose faults need no capability: they only delete or change deployed objects.
 const REPLACE_PODS: [&str; 2] = ["release.restart", "pod.kill"];
 
 fn main() -> std::process::ExitCode {
     // This program is also the cluster's server, and the agent and the stand-ins in its pods.
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::asked() {
+    if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
-    if let Some(arguments) = cordum_standins::asked() {
+    if let Some(arguments) = cordum_standins::standin_arguments() {
         return cordum_standins::dispatch(arguments);
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -60,7 +61,7 @@ fn main() -> std::process::ExitCode {
     // Short parts of most systems mostly wait: on two processors, two of them run beside the one that needs a processor.
     let further = usize::from(!asked_for_all && !is_filtered);
     let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
-    let unable = prepare().err().map(|trouble| trouble.to_string());
+    let unable = prepare().err().map(|error| error.to_string());
     if let Some(reason) = &unable {
         eprintln!("SKIPPED: no scenario can run on this machine: {reason}");
         if std::env::var_os(live_test::REQUIRE_ALL).is_some() {
@@ -101,12 +102,13 @@ fn scenario(name: &str) -> Option<&'static dyn Scenario> {
     registry::all().into_iter().find(|scenario| scenario.info().name == name)
 }
 
-/// Its scenarios, in the order in which they run.
+/// A part's scenarios, in the order in which they run.
 fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
     let named = part.scenarios.iter().map(|name| scenario(name).ok_or_else(|| format!("there is no scenario {name}")));
     let mut all: Vec<&'static dyn Scenario> = named.collect::<Result<_, _>>()?;
     all.extend(registry::all().into_iter().filter(|scenario| part.is_short() && scenario.is_smoke_test()));
-    // `deployment.ready` waits until every container has run for some time. Those that only look need a part of that time.
+    // `deployment.ready` waits until every container has run for some time. Read-only scenarios run first and use up
+    // part of that time.
     all.sort_by_key(|scenario| match (scenario.disturbs_nothing(), scenario.is_smoke_test()) {
         (true, false) => 0,
         (_, true) => 1,
@@ -132,7 +134,7 @@ fn parts_are_complete() -> Result<(), Failed> {
     }
 }
 
-/// Where it needs one of the `processors` for itself, it waits for that.
+/// The test for a part. If the part needs a processor to itself, it waits for one of `processors`.
 fn part_trial(part: &'static Part, processors: Arc<Semaphore>) -> Trial {
     Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
         let _processor = futures::executor::block_on(processors.acquire_many(part.needs_a_processor().into()))?;
@@ -196,12 +198,12 @@ fn trials() -> Vec<Trial> {
                 let title = title(&format!("fails_on::{}", mutant.name));
                 trials.push(trial(title, scenario, case, Embedded::default(), "failed"));
             }
-            // What a system never had is left out; where it has mutants, being skipped is a failure.
+            // Omit scenarios that do not apply to the system, unless it has mutants for them: then a skip is a failure.
             if scenario.applies(deployment).is_err() && !of_scenario().any(|mutant| mutant.overlay.is_none()) {
                 continue;
             }
             trials.push(trial(title("passes"), scenario, healthy.clone(), Embedded::default(), "passed"));
-            // Of the others, what needs no power over the cluster is not tried so, and what only looks injects no fault.
+            // Other scenarios get no ineffective-fault test if they need no capability or inject no fault.
             let replaces_pods = REPLACE_PODS.contains(&name);
             if replaces_pods || (!scenario.info().needs.is_empty() && !ONLY_LOOK.contains(&name)) {
                 let title = title("is_inconclusive_when_the_fault_is_ineffective");
@@ -251,7 +253,7 @@ fn trial(
     })
 }
 
-/// Why there is this verdict, then every check, a line each.
+/// The reasons for a verdict, then every check, one per line.
 fn explained(verdict: &Verdict, observations: &Observations) -> String {
     let reasons = text::verdict::reasons(verdict, observations).into_iter().map(|reason| format!("  {reason}"));
     let check = |result| {
@@ -260,17 +262,17 @@ fn explained(verdict: &Verdict, observations: &Observations) -> String {
     reasons.chain(["checks:".to_owned()]).chain(observations.checks.iter().map(check)).collect::<Vec<_>>().join("\n")
 }
 
-/// What a scenario came to, and what it was judged by.
+/// A scenario's verdict and observations.
 type Judged = (Verdict, Observations);
 
-/// Remembers it, by the scenario's name.
-struct Listen(Arc<Mutex<BTreeMap<String, Judged>>>);
+/// Collects the results by scenario name.
+struct ResultCollector(Arc<Mutex<BTreeMap<String, Judged>>>);
 
-impl Consumer for Listen {
+impl Consumer for ResultCollector {
     fn consume(&mut self, record: &Record) {
         if let Event::ScenarioFinished { scenario, verdict, observations, .. } = &record.event {
             let judged = (verdict.clone(), observations.clone());
-            self.0.lock().expect("nobody panics while holding it").insert(scenario.clone(), judged);
+            self.0.lock().expect("the lock is not poisoned").insert(scenario.clone(), judged);
         }
     }
 }
@@ -298,7 +300,7 @@ fn results_of(
     if scenarios.iter().any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
         system.previous = Some(Arc::new(runtime.block_on(release_before(&system, scenarios))?));
     }
-    // Where nothing else is tried than what is quick, it is tried as `--smoke` does. Others have it whole.
+    // A run of only smoke tests behaves like `--smoke`. Other runs execute them in full.
     let is_smoke_test = scenarios.len() > 1 && scenarios.iter().all(|scenario| scenario.is_smoke_test());
     let options = Options {
         run: id,
@@ -321,12 +323,12 @@ fn results_of(
         expected: Expected::default(),
         baseline: None,
     };
-    runtime.block_on(run(options, vec![Box::new(Listen(heard.clone()))], CancellationToken::new()))?;
-    let judged = std::mem::take(&mut *heard.lock().expect("nobody panics while holding it"));
+    runtime.block_on(run(options, vec![Box::new(ResultCollector(heard.clone()))], CancellationToken::new()))?;
+    let judged = std::mem::take(&mut *heard.lock().expect("the lock is not poisoned"));
     Ok(judged)
 }
 
-/// The overlay that a migration leads away from, or else the overlay itself without its mistakes, with other pods.
+/// The previous release: a migration's source overlay, or else the unmutated overlay with changed pod templates.
 async fn release_before(system: &System, scenarios: &[&'static dyn Scenario]) -> Result<System, Error> {
     let deployment = system.deployment().ok_or_else(|| Error::harness("there is no such overlay"))?;
     let mut before = scenarios.iter().map(|scenario| overlay_before(scenario.info().name, deployment));
@@ -336,7 +338,7 @@ async fn release_before(system: &System, scenarios: &[&'static dyn Scenario]) ->
     let healthy = system.at_overlay(&system.overlay);
     let rendered = healthy.render().await?;
     let mut objects = rendered.objects.clone();
-    // Those of jobs cannot be changed.
+    // The pod template of a Job is immutable.
     let workloads = objects.iter_mut().filter(|object| object["kind"] != "Job");
     for template in workloads.filter_map(|object| object.pointer_mut("/spec/template")) {
         template["metadata"]["annotations"]["release"] = "before".into();
@@ -344,7 +346,7 @@ async fn release_before(system: &System, scenarios: &[&'static dyn Scenario]) ->
     Ok(healthy.with_objects(objects, rendered.by.clone()))
 }
 
-/// What repeats it from the command line.
+/// The command line that repeats the run.
 fn rerun_command(system: &str, overlay: &str, mutant: Option<&Path>) -> RerunCommand {
     let last = |path: &Path| path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
     let mutant = mutant.map(|path| format!(" --mutant {}/{}", path.parent().map_or(String::new(), last), last(path)));

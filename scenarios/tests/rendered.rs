@@ -18,7 +18,7 @@ async fn rendered_copies_are_current() {
                 assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
                 continue;
             };
-            let rendered = render::overlay(&found.folder, overlay).await.unwrap_or_else(|trouble| panic!("{trouble}"));
+            let rendered = render::overlay(&found.folder, overlay).await.unwrap_or_else(|failure| panic!("{failure}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");
             if std::env::var_os("GAUNTLET_BLESS").is_some() {
                 bless(&copy, &rendered.objects);
@@ -32,7 +32,7 @@ async fn rendered_copies_are_current() {
     assert!(compared > 0, "no overlay has a copy");
 }
 
-/// Written as JSON documents, which are YAML too: no second renderer's taste to argue with.
+/// Writes JSON documents, which are also YAML, so that formatting does not depend on a YAML emitter.
 fn bless(copy: &std::path::Path, objects: &[serde_json::Value]) {
     let documents: Vec<String> = objects.iter().map(|object| serde_json::to_string_pretty(object).unwrap()).collect();
     std::fs::create_dir_all(copy.parent().unwrap()).unwrap();

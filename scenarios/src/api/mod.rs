@@ -1,4 +1,4 @@
-//! The API server is lost for a while.
+//! Scenarios in which the API server is unavailable.
 
 mod outage;
 

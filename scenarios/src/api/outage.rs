@@ -1,5 +1,5 @@
-//! `api.outage`: the API server is away for two minutes. Nobody needs it to serve clients, and controllers catch up with what they
-//! have missed. It needs no contract.
+//! `api.outage`: the API server is down for two minutes. Services must keep serving clients, and controllers must catch
+//! up afterwards. It needs no contract.
 
 use crate::workload::{checks, now_us, start_asking};
 use gauntlet_chaos::api_outage::ApiOutage;
@@ -16,11 +16,11 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// How long the API server is away: this is what the fault is, and no wait for something. Liveness probes give up after half a
-/// minute by default and patient ones after a whole, and leaders after 15 s.
+/// Duration of the outage: a parameter of the fault, not a timeout. Liveness probes fail after 30 s by default, lenient
+/// ones after 60 s, and leaders give up their lease after 15 s.
 const AWAY_FOR: Duration = Duration::from_secs(120);
 
-/// Answers of each Service that show that it is served once all is over.
+/// Responses from each Service that prove it is serving after the outage.
 const SERVED: u64 = 50;
 
 const SERVED_WITHIN: Duration = Duration::from_secs(30);
@@ -31,7 +31,7 @@ impl Scenario for ApiServerOutage {
     fn info(&self) -> Info {
         Info {
             name: "api.outage",
-            summary: "the API server is away for two minutes: Services with several replicas answer, and controllers catch up",
+            summary: "the API server is down for two minutes: Services with several replicas answer, and controllers catch up",
             needs: &[ApiOutage::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(900),
@@ -56,7 +56,7 @@ impl Scenario for ApiServerOutage {
         let candidates = replaceable(&ctx.workloads, &ctx.view().snapshot());
         let lost = ctx.choose("lost", &candidates, |(_, pod)| pod.name.clone()).cloned();
         let observe = async {
-            // The view stands still: it shows how the API server left things.
+            // The view is frozen: it shows the state from just before the outage.
             let workload = lost.as_ref().map(|(workload, _)| workload);
             if let Some(why) = nothing_missed(workload, &ctx.view().snapshot()) {
                 ctx.remark(format!("whether controllers catch up once the API server is back is not judged: {why}"));
@@ -72,7 +72,7 @@ impl Scenario for ApiServerOutage {
         let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
         ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
         fleet.await_service(SERVED, SERVED_WITHIN).await?;
-        // What pods have done meanwhile the cluster hears only afterwards, and Services follow.
+        // Pod changes during the outage reach the API server only afterwards, and Services follow then.
         let window = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
         let histories = fleet.finish().await?;
         checks::services_served(ctx, &histories, &situation, window, checks::SHORTEST_LIMIT);
@@ -80,7 +80,8 @@ impl Scenario for ApiServerOutage {
     }
 }
 
-/// A ready pod of each Deployment that has others: stores may need all of theirs, and who has one pod only would be without any.
+/// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave
+/// none.
 fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, PodId)> {
     let candidate = |workload: &Workload| {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
@@ -92,12 +93,13 @@ fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, Po
     workloads.iter().filter_map(candidate).collect()
 }
 
-/// Why controllers had nothing to catch up with, by what the API server had when it went away; `None` where a pod was missing.
+/// Why controllers had nothing to catch up with, judging by the last state before the outage; `None` if a pod was
+/// missing.
 fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<String> {
     let Some(workload) = lost_pod_of else {
         return Some("no Deployment has several pods, so none was deleted".to_owned());
     };
-    let why = || format!("the deleted pod of {} was replaced before the API server was away", workload.name);
+    let why = || format!("the deleted pod of {} was replaced before the API server went down", workload.name);
     is_complete(workload, left).then(why)
 }
 
@@ -127,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_pod_that_leaves_others_is_lost() {
+    fn a_pod_is_deleted_only_if_other_ready_pods_remain() {
         for (pods, expected) in [
             (vec![pod("b", true), pod("a", true)], Some("a")),
             (vec![pod("b", true), pod("a", false)], None),
@@ -151,7 +153,7 @@ mod tests {
         for (replacement, expected) in [
             (None, None),
             (Some(pod("b", false)), None),
-            (Some(pod("b", true)), Some("the deleted pod of api was replaced before the API server was away")),
+            (Some(pod("b", true)), Some("the deleted pod of api was replaced before the API server went down")),
         ] {
             let pods = std::iter::once(pod("a", true)).chain(replacement).collect();
             let deployments = vec![Arc::new(serde_json::from_value(deployment.clone()).unwrap())];

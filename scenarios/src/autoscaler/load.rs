@@ -1,5 +1,6 @@
-//! `autoscaler.load`: the pods of every workload that is scaled by its use of CPU look busy, all at once. Each autoscaler has to
-//! add pods up to its maximum, and all of them have to become ready: then quotas, nodes and rules of placement have room.
+//! `autoscaler.load`: simulates high CPU usage in every workload that is scaled on CPU, all at once. Each autoscaler
+//! must scale up to its maximum, and all pods must become ready, which shows that quotas, nodes and placement rules
+//! allow for them.
 
 use super::pace;
 use super::replicas::ReplicaHistory;
@@ -21,13 +22,13 @@ use tokio::time::Instant;
 /// An autoscaler at least doubles the pods every 15 s, unless its manifest says otherwise.
 const SCALED_WITHIN: Duration = Duration::from_secs(300);
 
-/// After so long without a further pod there will be none soon.
+/// Scale-up counts as stalled after this long without a new pod.
 const STALLED_AFTER: Duration = Duration::from_secs(75);
 
 /// How long the last pods may take to become ready.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// So many times the use that an autoscaler aims at, which leaves it no doubt.
+/// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
 const TIMES: u32 = 20;
 
 pub struct AutoscalerLoad;
@@ -36,7 +37,7 @@ impl Scenario for AutoscalerLoad {
     fn info(&self) -> Info {
         Info {
             name: "autoscaler.load",
-            summary: "pods are busy: autoscalers add others up to their maximum, and all of them become ready",
+            summary: "pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready",
             needs: &[LoadPods::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(900),
@@ -55,7 +56,7 @@ impl Scenario for AutoscalerLoad {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);
         if targets.is_empty() {
-            ctx.inapplicable("no autoscaler may add pods for their use of CPU");
+            ctx.inapplicable("no autoscaler can scale up on CPU usage");
             return Ok(());
         }
         ctx.phase(Phase::Control);
@@ -93,7 +94,7 @@ impl Scenario for AutoscalerLoad {
 }
 
 impl Target {
-    /// Records whether it adds pods, at which pace, and whether as many become ready as it may have.
+    /// Records whether the autoscaler scales up, at what rate, and whether its maximum number of pods becomes ready.
     async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
         let (name, workload, loaded) = (&self.scaled.name, self.workload(), history.now());
         let (view, progress) = (ctx.view(), ctx.progress());
@@ -130,7 +131,7 @@ impl Target {
         let problems = || problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
         ctx.record(match ready {
             Ok(()) => check.held(Finding::AsExpected),
-            // A simulated node has as much room as it says, and a real cluster may add nodes.
+            // A simulated node's capacity is only declared, and a real cluster may add nodes.
             Err(_) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems()) => {
                 check.unknown(timed_out(READY_WITHIN, last_seen))
             }
@@ -139,14 +140,14 @@ impl Target {
     }
 }
 
-/// Whether pods wait for a node with room for their requests, and nothing else is wrong. A rule of placement that no node meets is not
-/// a lack of room; only the scheduler's message tells them apart.
+/// Whether the only problems are pods pending on insufficient node resources. An unsatisfiable placement rule does not
+/// count; only the scheduler's message distinguishes the two.
 fn is_only_room_lacking(problems: &[Problem]) -> bool {
     let lacks_room = |problem: &Problem| matches!(&problem.cause, StartupCause::NotScheduled { message } if message.contains("Insufficient "));
     !problems.is_empty() && problems.iter().all(lacks_room)
 }
 
-/// How many pods there are to be, and since when.
+/// The desired replica count, and when it last grew.
 struct Growth {
     wanted: i32,
     since: Instant,
@@ -172,7 +173,7 @@ mod tests {
     use gauntlet_cluster::startup::Workload;
 
     #[test]
-    fn only_pods_without_room_on_any_node_say_nothing_of_the_deployment() {
+    fn only_insufficient_node_resources_are_inconclusive() {
         let waits = |message: &str| StartupCause::NotScheduled { message: message.to_owned() };
         let no_room = || waits("0/3 nodes are available: 3 Insufficient cpu.");
         for (causes, expected) in [

@@ -1,10 +1,10 @@
-//! What autoscalers do.
+//! Scenarios for HorizontalPodAutoscalers.
 //!
-//! - [`load`]: they add pods
-//! - [`pace`]: how fast they do
-//! - [`replicas`]: how many pods there were to be at which time
-//! - [`scale_down`]: they remove them again
-//! - [`target`]: which autoscalers are tried
+//! - [`load`]: scaling up under load
+//! - [`pace`]: the rate of scale-up
+//! - [`replicas`]: desired replicas over time
+//! - [`scale_down`]: scaling down after the load
+//! - [`target`]: which autoscalers are tested
 
 mod load;
 mod pace;

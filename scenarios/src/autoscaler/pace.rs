@@ -11,7 +11,8 @@ use gauntlet_core::{Finding, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
-/// Records whether the pace up to now is the promised one. At the time `loaded` of the history the autoscaler had seen the load.
+/// Records whether the scale-up rate so far is as promised. `loaded` is the time in `history` by which the autoscaler
+/// had seen the load.
 pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, loaded: Duration) {
     let promised = target.promised_rules(ctx.deployment(), "scaleUp");
     let Some((promise, rules)) = promised.filter(|(_, rules)| !is_disabled(rules)) else { return };
@@ -21,7 +22,7 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     let rules = ScaleUp::of(&merged(&target.scale_up, rules));
     let (steps, most, now) = (history.steps(), target.most.unsigned_abs(), history.now());
     ctx.record(match rules.judge(&steps, most, loaded, now) {
-        // Its next step may still come in time. The check of the maximum says that nobody waited for it.
+        // The next step may still come in time. The check of the maximum reports that it was not awaited.
         None if steps.last().is_none_or(|(_, pods)| *pods < most) => return,
         None => check.held(Finding::AsExpected),
         Some(OffPace::TooFast { pods, allowed }) => check.broken(Finding::AddedTooFast { pods, allowed }),

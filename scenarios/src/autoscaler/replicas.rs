@@ -1,4 +1,4 @@
-//! How many replicas a workload was to have at which time.
+//! A workload's desired replica count over time.
 
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::{Snapshot, View};
@@ -19,7 +19,7 @@ impl ReplicaHistory {
         Self { workload, began: Instant::now(), steps: Mutex::default() }
     }
 
-    /// The time since it began.
+    /// The time since the history began.
     pub fn now(&self) -> Duration {
         self.began.elapsed()
     }

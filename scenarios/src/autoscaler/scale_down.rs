@@ -1,5 +1,6 @@
-//! `autoscaler.scale-down`: pods are busy until autoscalers have added some, and then are not. Each autoscaler has to remove pods
-//! again, down to its minimum: after its stabilization window and as fast as its policies let it, which takes minutes.
+//! `autoscaler.scale-down`: pods are under CPU load until autoscalers have scaled up, then the load stops. Each
+//! autoscaler must scale down to its minimum, after its stabilization window and as fast as its policies allow, which
+//! takes minutes.
 
 use super::replicas::ReplicaHistory;
 use super::target::{Target, has_autoscaler, merged, targets, timed_out};
@@ -20,13 +21,13 @@ use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// So many times the use that an autoscaler aims at: enough for further pods, and few of them.
+/// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
 const TIMES: u32 = 4;
 
 /// An autoscaler that sees the load adds pods at once, unless its manifest says otherwise.
 const ADDED_WITHIN: Duration = Duration::from_secs(90);
 
-/// Nobody waits longer for pods to go.
+/// The longest wait for a scale-down.
 const LONGEST: Duration = Duration::from_secs(1500);
 
 pub struct AutoscalerScaleDown;
@@ -35,7 +36,7 @@ impl Scenario for AutoscalerScaleDown {
     fn info(&self) -> Info {
         Info {
             name: "autoscaler.scale-down",
-            summary: "pods are no longer busy: autoscalers remove those that they have added, and not too soon",
+            summary: "CPU load ends: autoscalers remove the pods that they added, and not too soon",
             needs: &[LoadPods::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(2400),
@@ -57,7 +58,7 @@ impl Scenario for AutoscalerScaleDown {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
         if targets.is_empty() {
-            ctx.inapplicable("no autoscaler may add pods for their use of CPU");
+            ctx.inapplicable("no autoscaler can scale up on CPU usage");
             return Ok(());
         }
         let mut cases = Vec::new();
@@ -76,7 +77,7 @@ impl Scenario for AutoscalerScaleDown {
             return fleet.finish().await.map(drop);
         };
         let histories = fleet.finish().await?;
-        // Before that nothing happened to clients for minutes, which would hide what they notice now.
+        // Start at the first removal: the quiet minutes before it would dilute the error rate.
         if let Some(from_us) = observed.seen.into_iter().flatten().min() {
             let window = TimeWindow { from_us, to_us: observed.healed_us };
             checks::services_served(ctx, &histories, &Situation::ScaledDown, window, checks::SHORTEST_LIMIT);
@@ -93,7 +94,7 @@ struct Case {
 }
 
 impl Case {
-    /// Nothing where the result is known, or known to stay open, without a load.
+    /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
         let mut check = target.check(ctx, names::SCALES_IN).when(Situation::ScaledDown);
         let mut promised = &Value::Null;
@@ -119,7 +120,7 @@ impl Case {
         Some(Self { target, rules, check })
     }
 
-    /// Healed, the workload has as many pods as the autoscaler is to leave it.
+    /// The load fault. Healing it leaves the replica count that the autoscaler should end at.
     fn fault(&self) -> LoadPods {
         let Target { scaled, autoscaler, aim, least, scale_down, .. } = &self.target;
         let least = i32::try_from(*least).unwrap_or(scaled.replicas);
@@ -127,8 +128,8 @@ impl Case {
         LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, aim * TIMES)
     }
 
-    /// Ends the load once there are further pods, and records what becomes of them. Returns when the first was removed, in
-    /// microseconds since 1970.
+    /// Stops the load once pods were added, and records the scale-down. Returns when the first pod was removed, in
+    /// microseconds since the Unix epoch.
     async fn watch(&self, ctx: &ScenarioContext) -> Result<Option<u64>, Error> {
         let scaled = &self.target.scaled;
         let workload = self.target.workload();
@@ -156,7 +157,7 @@ impl Case {
         Ok(first_removal(&history.steps()).map(after_us).map(|after| ended_us.saturating_add(after)))
     }
 
-    /// What becomes of the pods since the history began.
+    /// Waits until the scale-down in `history` can be judged.
     async fn await_removal(&self, ctx: &ScenarioContext, history: &ReplicaHistory) -> Result<ScaledDown, Error> {
         let least = self.target.least;
         let judge = |snapshot: &Snapshot| {

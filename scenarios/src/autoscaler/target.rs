@@ -1,7 +1,7 @@
-//! Autoscalers that may add pods for their use of CPU, and what they scale.
+//! Autoscalers that can scale up on CPU usage, and their target workloads.
 
 use gauntlet_chaos::load::Scaled;
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -16,7 +16,7 @@ use kube::Api;
 use serde_json::Value;
 use std::time::Duration;
 
-/// How long an autoscaler may take until it knows what pods use: they are measured every 15 s, and not in their first seconds.
+/// Timeout for an autoscaler to get pod metrics: they are scraped every 15 s, and not in a pod's first seconds.
 const MEASURED_WITHIN: Duration = Duration::from_secs(90);
 
 /// An autoscaler, and what it scales.
@@ -24,19 +24,19 @@ const MEASURED_WITHIN: Duration = Duration::from_secs(90);
 pub struct Target {
     pub autoscaler: String,
     pub scaled: Scaled,
-    /// The use of CPU that it aims at, in percent of the request.
+    /// Target CPU utilization, in percent of the request.
     pub aim: u32,
     pub most: i32,
     pub least: u32,
-    /// `spec.behavior.scaleUp`, or nothing.
+    /// `spec.behavior.scaleUp`, or null.
     pub scale_up: Value,
-    /// `spec.behavior.scaleDown`, or nothing.
+    /// `spec.behavior.scaleDown`, or null.
     pub scale_down: Value,
-    /// Why its pods can never use as much, where their limits see to that. The load pretends, and would not notice.
+    /// Set if CPU limits keep the pods from ever reaching the target. The simulated load would not reveal that.
     pub unreachable: Option<LimitedUse>,
 }
 
-/// Those that may add pods for their use of CPU.
+/// The autoscalers that can scale up on CPU usage.
 pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -64,9 +64,9 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
     manifests.of_kind("HorizontalPodAutoscaler").filter_map(target).collect()
 }
 
-/// The use of CPU that pods are to have, in percent of the request. An autoscaler without metrics goes by the CPU.
+/// Target CPU utilization, in percent of the request. An autoscaler without metrics scales on CPU.
 fn aim(spec: &Value) -> Option<u32> {
-    /// What Kubernetes takes then.
+    /// The Kubernetes default.
     const DEFAULT: u32 = 80;
     let mut metrics = list(spec, "metrics").peekable();
     if metrics.peek().is_none() {
@@ -83,7 +83,7 @@ impl Target {
         Workload::new(&self.scaled.kind, &self.scaled.namespace, &self.scaled.name)
     }
 
-    /// A check of it, for the contract's promise where there is one.
+    /// A check of this autoscaler, under the contract's promise if there is one.
     pub fn check(&self, ctx: &ScenarioContext, name: &str) -> Check {
         let promised = ctx.deployment().autoscalers().find(|scaler| scaler.workload.value == self.scaled.name);
         let promise = promised.and_then(|scaler| scaler.promise.as_ref());
@@ -91,7 +91,7 @@ impl Target {
         check.when(Situation::Loaded).about(Subject::workload(&self.scaled.name))
     }
 
-    /// What the contract says of `scaleUp` or `scaleDown` in `spec.behavior`, with the id of the promise.
+    /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
     pub fn promised_rules<'a>(&self, deployment: Deployment<'a>, direction: &str) -> Option<(&'a str, &'a Value)> {
         let is_it = |object: &&ObjectFields| {
             object.kind.value == "HorizontalPodAutoscaler"
@@ -105,10 +105,10 @@ impl Target {
         })
     }
 
-    /// Waits until the autoscaler knows what pods use.
+    /// Waits until the autoscaler has pod metrics.
     ///
     /// # Errors
-    /// What it says of itself instead.
+    /// It timed out; the finding has the message of the autoscaler's condition.
     pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<(), Finding> {
         let look = async || {
             let conditions = self.conditions(ctx).await?;
@@ -117,10 +117,10 @@ impl Target {
                 return Err(condition.message.clone().unwrap_or_default());
             }
             let active = conditions.into_iter().find(|condition| condition.type_ == "ScalingActive");
-            let active = active.ok_or_else(|| "its controller has not looked at it".to_owned())?;
+            let active = active.ok_or_else(|| "its controller has not reconciled it".to_owned())?;
             if active.status == "True" { Ok(()) } else { Err(active.message.unwrap_or_default()) }
         };
-        let what = format!("{} to know what pods use", self.autoscaler);
+        let what = format!("{} to get pod metrics", self.autoscaler);
         let measured = ctx.poll_until(&what, MEASURED_WITHIN, look).await;
         measured.map_err(|late| Finding::NotMeasured { message: late.last_seen })
     }
@@ -139,7 +139,7 @@ impl Target {
 
     async fn conditions(&self, ctx: &ScenarioContext) -> Result<Vec<HorizontalPodAutoscalerCondition>, String> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(ctx.access().client.clone(), &self.scaled.namespace);
-        let found = api.get(&self.autoscaler).await.map_err(|error| said(&error))?;
+        let found = api.get(&self.autoscaler).await.map_err(|error| error_message(&error))?;
         Ok(found.status.and_then(|status| status.conditions).unwrap_or_default())
     }
 }
@@ -149,7 +149,7 @@ pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), String> {
     deployment.autoscalers().next().map(drop).ok_or_else(|| "it has no HorizontalPodAutoscaler".to_owned())
 }
 
-/// The rules that are deployed, but for what is promised.
+/// The deployed rules, overridden by the promised ones.
 pub fn merged(deployed: &Value, promised: &Value) -> Value {
     let fields = [deployed, promised].into_iter().filter_map(Value::as_object).flatten();
     Value::Object(fields.map(|(name, value)| (name.clone(), value.clone())).collect())
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn only_autoscalers_that_may_add_pods_for_their_use_of_cpu_are_tried() {
+    fn only_autoscalers_that_can_scale_up_on_cpu_are_tested() {
         let by = |name: &str| json!([{"type": "Resource", "resource": {"name": name, "target": {"averageUtilization": 70}}}]);
         for (replicas, spec, aim) in [
             (2, json!({"maxReplicas": 5, "metrics": by("cpu")}), Some(70)),
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_goes_before_what_is_deployed() {
+    fn promised_rules_override_deployed_ones() {
         let deployed = json!({"stabilizationWindowSeconds": 0, "selectPolicy": "Min"});
         let promised = json!({"stabilizationWindowSeconds": 300});
         let expected = json!({"stabilizationWindowSeconds": 300, "selectPolicy": "Min"});

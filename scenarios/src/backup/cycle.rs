@@ -1,4 +1,4 @@
-//! From known data over its backup, its loss and its restore to a comparison.
+//! One backup cycle: write the test dataset, back it up, lose it, restore it and compare.
 
 use super::dataset::TestDataset;
 use super::restore;
@@ -18,12 +18,12 @@ use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Outcome
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
-/// Successes of every client that show that it is at work.
+/// Successful operations per client that show that it is working.
 const AT_WORK: u64 = 20;
 
 const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
-/// What is added to the number of a cycle, so that known data is another before and after the moment to recover to.
+/// Offsets to the cycle number, so that the test dataset differs before and after the recovery target time.
 const BEFORE_MOMENT: u32 = 10;
 
 const AFTER_MOMENT: u32 = 20;
@@ -38,7 +38,7 @@ pub enum Loss {
 }
 
 impl Loss {
-    /// As names of objects have it.
+    /// The form used in object names.
     fn word(self) -> &'static str {
         match self {
             Self::Deletion => "deletion",
@@ -61,11 +61,11 @@ impl Loss {
     }
 }
 
-/// What a cycle is about.
+/// The parameters of one cycle.
 pub struct BackupCycle<'a, K: TestDataset> {
     pub ctx: &'a ScenarioContext,
     pub target: Target<'a>,
-    pub kept: &'a K,
+    pub dataset: &'a K,
     pub number: u32,
     pub loss: Loss,
 }
@@ -74,35 +74,36 @@ pub struct BackupCycle<'a, K: TestDataset> {
 struct Taken {
     /// Its job reported success.
     succeeded: bool,
-    /// The time in the names of its files, where they are complete.
+    /// The timestamp in its file names, if all files are present.
     time: Option<String>,
-    /// The data had not changed by itself, and clients saw nothing that a fault could be blamed for.
+    /// Whether the data stayed unchanged and clients saw no errors before the fault.
     control: Control,
 }
 
 impl<K: TestDataset> BackupCycle<'_, K> {
-    /// The whole cycle; whether everything is as it was.
+    /// Runs the whole cycle. Returns whether everything was restored.
     ///
     /// # Errors
-    /// Gauntlet could not do its part.
+    /// A harness error.
     pub async fn run(&self) -> Result<bool, Error> {
-        let Self { ctx, kept, .. } = self;
+        let Self { ctx, dataset, .. } = self;
         ctx.phase(Phase::Control);
-        let filled = kept.fill(self.number).await?;
-        ctx.note(format!("known data: {filled}"));
+        let filled = dataset.fill(self.number).await?;
+        ctx.note(format!("test dataset: {filled}"));
         let fleet = Fleet::start(ctx, &format!("load-{}", self.number), Load::every_ms(50)).await?;
         if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
-            return Err(Error::harness("the clients do not get to work before the backup"));
+            return Err(Error::harness("the clients make no progress before the backup"));
         }
-        let before = kept.dump().await.map_err(|why| Error::harness(format!("what is there cannot be read: {why}")))?;
-        ctx.note(format!("acknowledged before the backup: {}", kept.summary(&before)));
+        let before =
+            dataset.dump().await.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
+        ctx.note(format!("acknowledged before the backup: {}", dataset.summary(&before)));
         let Taken { succeeded, time, control } = self.take(fleet, &before).await?;
-        let Some((backup, before)) = self.go_on(before).await? else { return Ok(false) };
+        let Some((backup, before)) = self.prepare_recovery_target(before).await? else { return Ok(false) };
         ctx.phase(Phase::Inject);
         let lost = match self.loss {
             Loss::Deletion => {
                 let store = self.target.store.name.value.clone();
-                self.lose(Wipe { store, kept: *kept }, control).await?
+                self.lose(Wipe { store, dataset: *dataset }, control).await?
             }
             Loss::Volumes => self.lose(self.volumes().await?, control).await?,
         };
@@ -113,19 +114,20 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         self.restore(backup.as_ref(), time.as_deref(), succeeded, &before).await
     }
 
-    /// Where the way back leads to a moment after the backup: changes the data, notes the moment, and changes the data again.
-    /// What has to be there after the restore, and the backup with its way to that moment; `None` where the log is not archived.
-    async fn go_on(&self, before: K::Dump) -> Result<Option<(Option<Backup>, K::Dump)>, Error> {
-        let Self { ctx, target, kept, number, .. } = self;
+    /// For point-in-time recovery: changes the data, notes the recovery target time, and changes the data again.
+    /// Returns the backup with that target and the data expected after the restore; `None` if the log is not archived.
+    async fn prepare_recovery_target(&self, before: K::Dump) -> Result<Option<(Option<Backup>, K::Dump)>, Error> {
+        let Self { ctx, target, dataset, number, .. } = self;
         if !target.backup.is_to_moment() {
             return Ok(Some((None, before)));
         }
-        kept.fill(number + BEFORE_MOMENT).await?;
-        let before = kept.dump().await.map_err(|why| Error::harness(format!("what is there cannot be read: {why}")))?;
-        let moment = kept.moment(target.backup.within.0).await?;
-        kept.fill(number + AFTER_MOMENT).await?;
-        // What must not come back has to be in the archive, too.
-        let later = kept.moment(target.backup.within.0).await?;
+        dataset.fill(number + BEFORE_MOMENT).await?;
+        let before =
+            dataset.dump().await.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
+        let moment = dataset.moment(target.backup.within.0).await?;
+        dataset.fill(number + AFTER_MOMENT).await?;
+        // The changes that must not be restored have to be archived too.
+        let later = dataset.moment(target.backup.within.0).await?;
         let check = target.check(ctx, names::LOG_ARCHIVED).when(Situation::NoFault);
         if let Some(why) = moment.unarchived.or(later.unarchived) {
             ctx.record(check.broken(Finding::message(why)));
@@ -135,7 +137,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))
     }
 
-    /// A check of what came after the loss.
+    /// A check in the situation after the data loss.
     fn check(&self, name: &str) -> Check {
         self.target.check(self.ctx, name).when(self.loss.situation())
     }
@@ -146,20 +148,20 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         let job = format!("gauntlet-{}-{}", ctx.slug(), self.loss.word());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
-            take::tell_if_too_early(ctx, target.namespace(), &job).await;
+            take::remark_if_too_early(ctx, target.namespace(), &job).await;
         }
         let worked = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
         let histories = fleet.finish().await?;
         let load = match worked {
             true => checks::control(ctx, &histories),
-            false => Proof::Missing("not every client worked on after the backup".to_owned()).into(),
+            false => Proof::Missing("not every client kept working after the backup".to_owned()).into(),
         };
-        let control = if load.is_clean() { unchanged(self.kept, before).await.unwrap_or(load) } else { load };
+        let control = if load.is_clean() { unchanged(self.dataset, before).await.unwrap_or(load) } else { load };
         let time = self.check_taken(ended.as_ref()).await?;
         Ok(Taken { succeeded: ended.is_some_and(|ended| ended.succeeded), time, control })
     }
 
-    /// Checks the backup's job and its files: the time in their names, where they are complete.
+    /// Checks the backup's job and its files. Returns the timestamp in their names, if all are present.
     async fn check_taken(&self, ended: Option<&Ended>) -> Result<Option<String>, Error> {
         let (ctx, target) = (self.ctx, self.target);
         let check = target.check(ctx, names::BACKUP_JOB);
@@ -186,7 +188,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         Ok(LoseVolumes::new(namespace, name, replicas))
     }
 
-    /// Whether the data was really lost. The store itself is put in order again at once, empty.
+    /// Injects the data loss and heals it at once, leaving an empty store. Returns whether it took effect.
     async fn lose<F: Fault>(&self, fault: F, control: Control) -> Result<bool, Error> {
         let fault = self.ctx.inject(fault, control).await?;
         let took_effect = fault.took_effect();
@@ -195,7 +197,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         Ok(took_effect)
     }
 
-    /// Restores as documented, and compares. Whether everything is as it was.
+    /// Restores as documented, and compares. Returns whether everything was restored.
     async fn restore(
         &self,
         backup: Option<&Backup>,
@@ -216,10 +218,11 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         if !works {
             return Ok(false);
         }
-        let read = settled(ctx, self.kept, before).await;
+        let read = settled(ctx, self.dataset, before).await;
         let is_unreadable = matches!(read, Read::Unreadable { .. });
         let is_back = is_restored(ctx, self.check(names::DATA_RESTORED), read);
-        // What is missing may be what the system waits for; what cannot be read may be for what the system lacks.
+        // Missing data may be why the system is not steady, so stop. Unreadable data may be caused by an unsteady
+        // system, so go on.
         if !is_back && !is_unreadable {
             return Ok(false);
         }
@@ -227,7 +230,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         Ok(is_steady && is_back && self.check_served().await?)
     }
 
-    /// Whether clients can work again: data that can be read says nothing of writes, nor of whether jobs are done.
+    /// Whether clients work again: readable data does not prove that writes succeed or that jobs are processed.
     async fn check_served(&self) -> Result<bool, Error> {
         let (ctx, check) = (self.ctx, self.check(names::SERVED_AGAIN));
         let fleet = Fleet::start(ctx, &format!("after-{}", self.number), Load::every_ms(50)).await?;
@@ -241,8 +244,8 @@ impl<K: TestDataset> BackupCycle<'_, K> {
     }
 }
 
-/// What a restore came to. How long it took can be compared with other runs only where it works, and where the backup's job had
-/// reported success: nobody knows how much of a backup there is otherwise.
+/// The result of a restore. Its duration is comparable across runs only if it worked and the backup's job had
+/// succeeded: otherwise the backup may be partial.
 fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, took: Metric) -> CheckResult {
     match restored {
         Ok(()) if backup_succeeded => check.held(Finding::AsExpected).with(took),
@@ -251,19 +254,19 @@ fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, 
     }
 }
 
-/// Compares the same data without any loss; `None` where it is as it was.
-async fn unchanged<K: TestDataset>(kept: &K, before: &K::Dump) -> Option<Control> {
-    match kept.dump().await {
+/// Compares the data before any loss; `None` if it is unchanged.
+async fn unchanged<K: TestDataset>(dataset: &K, before: &K::Dump) -> Option<Control> {
+    match dataset.dump().await {
         Err(why) => Some(Proof::Missing(why).into()),
         Ok(now) => {
-            let comparison = kept.compared(before.clone(), now).compare();
+            let comparison = dataset.compared(before.clone(), now).compare();
             let finding = Finding::Dataset(comparison.clone());
             (!comparison.is_same()).then_some(Control::NotClean { client: None, finding })
         }
     }
 }
 
-/// Checks that what was read is what was there before. Whether it is.
+/// Checks that the data read equals the data before the loss, and returns whether it does.
 pub fn is_restored(ctx: &ScenarioContext, check: Check, read: Read) -> bool {
     let checked = ctx.check_input(CheckInput::Dataset(Dataset { check, read }));
     checked.results.iter().all(|result| result.outcome == Outcome::Held)

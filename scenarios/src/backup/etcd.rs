@@ -7,7 +7,7 @@ use super::names as files;
 use super::postgres::trial::refused;
 use super::restore;
 use super::take::{self, Target};
-use super::trip::there_and_back;
+use super::trip::backup_and_restore;
 use crate::etcd::answers::Answer;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
@@ -27,9 +27,9 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 
-/// Known keys, reached as clients do.
+/// The test dataset in etcd, accessed as a client.
 pub struct EtcdDataset<'a> {
-    keeper: Tool<'a>,
+    tool: Tool<'a>,
     members: u32,
 }
 
@@ -39,18 +39,18 @@ impl TestDataset for EtcdDataset<'_> {
 
     async fn fill(&self, cycle: u32) -> Result<String, Error> {
         let cycle = cycle.to_string();
-        let filled = self.keeper.tell(&["dataset", "etcd-fill", "--cycle", &cycle], ANSWERS_WITHIN).await;
-        filled.map_err(|why| Error::harness(format!("the etcd does not take known data: {why}")))?;
-        let dump = self.dump().await.map_err(|why| Error::harness(format!("known data cannot be read: {why}")))?;
+        let filled = self.tool.tell(&["dataset", "etcd-fill", "--cycle", &cycle], ANSWERS_WITHIN).await;
+        filled.map_err(|why| Error::harness(format!("cannot write the test dataset to etcd: {why}")))?;
+        let dump = self.dump().await.map_err(|why| Error::harness(format!("cannot read the test dataset: {why}")))?;
         if dump.keys.is_empty() {
-            return Err(Error::harness("the etcd has none of the keys that were just written"));
+            return Err(Error::harness("etcd has none of the keys that were just written"));
         }
         Ok(self.summary(&dump))
     }
 
     async fn dump(&self) -> Result<EtcdDump, String> {
-        let text = self.keeper.ask(&["dataset", "etcd-dump"], ANSWERS_WITHIN).await?;
-        serde_json::from_str(&text).map_err(|error| format!("what was read cannot be understood: {error}"))
+        let text = self.tool.ask(&["dataset", "etcd-dump"], ANSWERS_WITHIN).await?;
+        serde_json::from_str(&text).map_err(|error| format!("cannot parse the dump: {error}"))
     }
 
     fn summary(&self, dump: &EtcdDump) -> String {
@@ -66,17 +66,17 @@ impl TestDataset for EtcdDataset<'_> {
     }
 
     async fn wipe(&self) -> Result<(), Error> {
-        let wiped = self.keeper.tell(&["dataset", "etcd-wipe"], ANSWERS_WITHIN).await;
+        let wiped = self.tool.tell(&["dataset", "etcd-wipe"], ANSWERS_WITHIN).await;
         wiped.map(drop).map_err(|why| Error::harness(format!("the keys cannot be deleted: {why}")))
     }
 
     async fn takes_data(&self) -> Result<(), String> {
-        self.keeper.tell(&["dataset", "etcd-probe"], ANSWERS_WITHIN).await.map(drop)
+        self.tool.tell(&["dataset", "etcd-probe"], ANSWERS_WITHIN).await.map(drop)
     }
 
-    /// All members follow one leader, by which everything is read.
+    /// All members follow one leader, which serves all reads.
     async fn is_at_rest(&self) -> Result<(), String> {
-        let answer = self.keeper.ask(&["control", "peers"], ANSWERS_WITHIN).await?;
+        let answer = self.tool.ask(&["control", "peers"], ANSWERS_WITHIN).await?;
         Answer::parse(&answer)?.leader(self.members).map(drop)
     }
 }
@@ -107,15 +107,16 @@ impl Scenario for BackupEtcd {
         let target = Target::find(ctx.deployment(), is_etcd).ok_or_else(|| Error::harness("no backup"))?;
         let members = ctx.deployment().workload(&target.store.workload.value);
         let members = members.map_or(1, |workload| ctx.deployment().replicas(workload));
-        let kept = EtcdDataset { keeper: Tool::client(ctx, &Client::Etcd(target.store)).await?, members };
-        if there_and_back(ctx, target, &kept).await? {
+        let dataset = EtcdDataset { tool: Tool::client(ctx, &Client::Etcd(target.store)).await?, members };
+        if backup_and_restore(ctx, target, &dataset).await? {
             restore_damaged(ctx, target).await?;
         }
         Ok(())
     }
 }
 
-/// Restores the last snapshot with each damage, and then whole again: a refusal counts only where that works.
+/// Restores the last snapshot with each kind of damage, and then intact: a refusal counts only if the intact one
+/// restores.
 async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
     let (pattern, entries) = (&target.backup.files, take::list(ctx, target).await?);

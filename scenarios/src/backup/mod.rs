@@ -1,12 +1,12 @@
-//! Backups that run by themselves, and the way back.
+//! Scenarios for scheduled backups and their restore.
 //!
-//! - [`names`]: names of artefacts, with the time in them
-//! - [`take`]: a backup taken now, and what it left
-//! - [`restore`]: the contract's procedure, step by step
-//! - [`dataset`]: known data in a store; [`redis`], [`nats`]: of each kind
-//! - [`wipe`]: deleting everything through the store
-//! - [`settling`]: when what is read after a restore is final
-//! - [`cycle`]: from known data over its loss to its return
+//! - [`names`]: timestamped names of backup files
+//! - [`take`]: takes a backup and lists its files
+//! - [`restore`]: the contract's restore procedure
+//! - [`dataset`]: the test dataset; [`redis`], [`nats`]: its implementations
+//! - [`wipe`]: deletes all data through the store
+//! - [`settling`]: waits until the data read after a restore is final
+//! - [`cycle`]: one cycle of backup, data loss and restore
 //! - [`trip`]: the scenarios `backup.redis` and `backup.nats`
 //! - [`postgres`]: the scenario `backup.postgres`
 //! - [`etcd`]: the scenario `backup.etcd`

@@ -1,4 +1,4 @@
-//! Names of artefacts: the contract's pattern with `{time}` and `{stream}`, and the time that a name tells.
+//! Names of backup files: the contract's pattern with `{time}` and `{stream}`, and the timestamp in a name.
 
 /// The time in a path that fits the pattern: `YYYYMMDDTHHMMSSZ`, the same wherever the pattern has it.
 pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
@@ -8,7 +8,7 @@ pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     (fill(after, time) == rest[TIME.len()..]).then_some(time)
 }
 
-/// The pattern with its time.
+/// Substitutes the timestamp into the pattern.
 pub fn fill(pattern: &str, time: &str) -> String {
     pattern.replace("{time}", time)
 }
@@ -28,8 +28,8 @@ fn is_time(text: &str) -> bool {
     text.bytes().zip(TIME.bytes()).all(|(is, wanted)| if wanted == b'0' { is.is_ascii_digit() } else { is == wanted })
 }
 
-/// `2026-02-13T12:00:00Z`, as Kubernetes writes times, as names of artefacts do. Times in this form are in order when
-/// their texts are.
+/// Converts a Kubernetes timestamp (`2026-02-13T12:00:00Z`) to the form used in file names, which sorts chronologically
+/// as text.
 pub fn compact(time: &str) -> String {
     let whole = time.split('.').next().unwrap_or_default().trim_end_matches('Z');
     format!("{}Z", whole.replace(['-', ':'], ""))
@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_tells_its_time_when_it_fits() {
+    fn the_time_is_parsed_from_a_matching_name() {
         for (pattern, path, time) in [
             ("redis-{time}.rdb", "redis-20260213T120000Z.rdb", Some("20260213T120000Z")),
             ("redis-{time}.rdb", "redis-20260213T120000Z.shard-1.rdb", None),

@@ -1,4 +1,4 @@
-//! Known data in JetStream.
+//! The test dataset in JetStream.
 
 use super::dataset::TestDataset;
 use super::take::Target;
@@ -15,16 +15,16 @@ const READS_WITHIN: Duration = Duration::from_secs(90);
 
 pub struct NatsDataset<'a> {
     streams: &'a [String],
-    keeper: Tool<'a>,
+    tool: Tool<'a>,
 }
 
 impl<'a> NatsDataset<'a> {
-    pub fn new(target: Target<'a>, keeper: Tool<'a>) -> Self {
+    pub fn new(target: Target<'a>, tool: Tool<'a>) -> Self {
         let streams = match &target.store.kind {
             StoreKind::NatsJetstream { streams, .. } => streams.as_slice(),
             _ => &[],
         };
-        Self { streams, keeper }
+        Self { streams, tool }
     }
 
     fn words<'b>(&'b self, word: &'b str, more: &[&'b str]) -> Vec<&'b str> {
@@ -38,9 +38,9 @@ impl TestDataset for NatsDataset<'_> {
     type Dump = NatsDump;
 
     async fn fill(&self, cycle: u32) -> Result<String, Error> {
-        let filled = self.keeper.tell(&self.words("nats-fill", &["--cycle", &cycle.to_string()]), READS_WITHIN).await;
-        filled.map_err(|why| Error::harness(format!("the streams do not take known data: {why}")))?;
-        let dump = self.dump().await.map_err(|why| Error::harness(format!("known data cannot be read: {why}")))?;
+        let filled = self.tool.tell(&self.words("nats-fill", &["--cycle", &cycle.to_string()]), READS_WITHIN).await;
+        filled.map_err(|why| Error::harness(format!("cannot write the test dataset to the streams: {why}")))?;
+        let dump = self.dump().await.map_err(|why| Error::harness(format!("cannot read the test dataset: {why}")))?;
         if dump.streams.len() < self.streams.len() {
             return Err(Error::harness("not every stream could be read"));
         }
@@ -48,8 +48,8 @@ impl TestDataset for NatsDataset<'_> {
     }
 
     async fn dump(&self) -> Result<NatsDump, String> {
-        let text = self.keeper.ask(&self.words("nats-dump", &[]), READS_WITHIN).await?;
-        serde_json::from_str(&text).map_err(|error| format!("what was read cannot be understood: {error}"))
+        let text = self.tool.ask(&self.words("nats-dump", &[]), READS_WITHIN).await?;
+        serde_json::from_str(&text).map_err(|error| format!("cannot parse the dump: {error}"))
     }
 
     fn summary(&self, dump: &NatsDump) -> String {
@@ -57,7 +57,7 @@ impl TestDataset for NatsDataset<'_> {
     }
 
     fn is_empty(&self, dump: &NatsDump) -> bool {
-        dump.ours() == 0 && dump.consumers() == 0
+        dump.dataset_len() == 0 && dump.consumers() == 0
     }
 
     fn compared(&self, before: NatsDump, now: NatsDump) -> Compared {
@@ -65,20 +65,20 @@ impl TestDataset for NatsDataset<'_> {
     }
 
     async fn wipe(&self) -> Result<(), Error> {
-        let wiped = self.keeper.tell(&self.words("nats-wipe", &[]), READS_WITHIN).await;
+        let wiped = self.tool.tell(&self.words("nats-wipe", &[]), READS_WITHIN).await;
         wiped.map(drop).map_err(|why| Error::harness(format!("the streams cannot be deleted: {why}")))
     }
 
     async fn takes_data(&self) -> Result<(), String> {
-        self.keeper.tell(&["dataset", "nats-probe"], READS_WITHIN).await.map(drop)
+        self.tool.tell(&["dataset", "nats-probe"], READS_WITHIN).await.map(drop)
     }
 
-    /// A stream that is not there does not come by itself.
+    /// Missing streams are ignored: they will not appear later.
     async fn is_at_rest(&self) -> Result<(), String> {
-        let answer = self.keeper.ask(&["control", "peers"], READS_WITHIN).await?;
+        let answer = self.tool.ask(&["control", "peers"], READS_WITHIN).await?;
         let answer = Answer::parse(&answer)?;
-        let is_ours = |name: &&str| self.streams.iter().any(|stream| stream == name);
-        let there: Vec<&str> = answer.streams.iter().map(|stream| stream.name.as_str()).filter(is_ours).collect();
+        let is_in_dataset = |name: &&str| self.streams.iter().any(|stream| stream == name);
+        let there: Vec<&str> = answer.streams.iter().map(|stream| stream.name.as_str()).filter(is_in_dataset).collect();
         let lacking = answer.not_current(&there);
         if lacking.is_empty() { Ok(()) } else { Err(lacking.join("; ")) }
     }

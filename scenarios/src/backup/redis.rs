@@ -1,4 +1,4 @@
-//! Known data in a Redis Cluster.
+//! The test dataset in a Redis Cluster.
 
 use super::dataset::TestDataset;
 use super::take::Target;
@@ -15,7 +15,7 @@ use gauntlet_engine::ScenarioContext;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Our own keys begin with it: nobody else writes any.
+/// The prefix of the dataset's keys, which only Gauntlet writes.
 const OWN: &str = "gauntlet-kept:";
 
 /// Types that every shard must hold for a comparison to show anything.
@@ -26,22 +26,22 @@ const READS_WITHIN: Duration = Duration::from_secs(90);
 pub struct RedisDataset<'a> {
     ctx: &'a ScenarioContext,
     members: Members<'a>,
-    keeper: Tool<'a>,
+    tool: Tool<'a>,
     primaries: usize,
 }
 
 impl<'a> RedisDataset<'a> {
     /// # Errors
-    /// The store cannot be asked.
-    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, keeper: Tool<'a>) -> Result<Self, Error> {
+    /// The store cannot be queried.
+    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, tool: Tool<'a>) -> Result<Self, Error> {
         let primaries = match target.store.kind {
             StoreKind::RedisCluster { primaries, .. } => primaries as usize,
             _ => 1,
         };
-        Ok(Self { ctx, members: Members::of(ctx, target.store)?, keeper, primaries })
+        Ok(Self { ctx, members: Members::of(ctx, target.store)?, tool, primaries })
     }
 
-    /// What the scenario's load writes begins with it.
+    /// The prefix of the keys that the scenario's load writes.
     fn load(&self) -> String {
         format!("gauntlet-{}-load-", self.ctx.slug())
     }
@@ -55,9 +55,9 @@ impl TestDataset for RedisDataset<'_> {
         let cycle = cycle.to_string();
         let prefix = OWN.trim_end_matches(':');
         let words = ["dataset", "redis-fill", "--prefix", prefix, "--cycle", &cycle];
-        let filled = self.keeper.tell(&words, READS_WITHIN).await;
-        filled.map_err(|why| Error::harness(format!("the store does not take known data: {why}")))?;
-        let dump = self.dump().await.map_err(|why| Error::harness(format!("known data cannot be read: {why}")))?;
+        let filled = self.tool.tell(&words, READS_WITHIN).await;
+        filled.map_err(|why| Error::harness(format!("cannot write the test dataset to the store: {why}")))?;
+        let dump = self.dump().await.map_err(|why| Error::harness(format!("cannot read the test dataset: {why}")))?;
         let dump = dump.within(OWN);
         let shards = dump.kinds_by_shard();
         let full = shards.values().filter(|kinds| kinds.len() == KINDS).count();
@@ -70,8 +70,8 @@ impl TestDataset for RedisDataset<'_> {
     async fn dump(&self) -> Result<RedisDump, String> {
         let load = self.load();
         let words = ["dataset", "redis-dump", "--prefix", OWN, "--prefix", &load];
-        let text = self.keeper.ask(&words, READS_WITHIN).await?;
-        serde_json::from_str(&text).map_err(|error| format!("what was read cannot be understood: {error}"))
+        let text = self.tool.ask(&words, READS_WITHIN).await?;
+        serde_json::from_str(&text).map_err(|error| format!("cannot parse the dump: {error}"))
     }
 
     fn summary(&self, dump: &RedisDump) -> String {
@@ -101,21 +101,21 @@ impl TestDataset for RedisDataset<'_> {
     }
 
     async fn takes_data(&self) -> Result<(), String> {
-        let view = self.keeper.ask(&["redis-cluster-view"], READS_WITHIN).await?;
+        let view = self.tool.ask(&["redis-cluster-view"], READS_WITHIN).await?;
         let view: Value = serde_json::from_str(&view).map_err(|error| error.to_string())?;
         let slots = view["writable_slots"].as_u64().unwrap_or(0);
         if slots == u64::from(SLOTS) { Ok(()) } else { Err(format!("{slots} of {SLOTS} slots take writes")) }
     }
 
     async fn is_at_rest(&self) -> Result<(), String> {
-        let view = self.keeper.ask(&["redis-cluster-view"], READS_WITHIN).await?;
+        let view = self.tool.ask(&["redis-cluster-view"], READS_WITHIN).await?;
         let view: Value = serde_json::from_str(&view).map_err(|error| error.to_string())?;
         let moving: Vec<String> = view["nodes"].as_array().into_iter().flatten().filter_map(moving).collect();
         if moving.is_empty() { Ok(()) } else { Err(moving.join("; ")) }
     }
 }
 
-/// Why more data may come to a node by itself: it loads its files and answers nothing else, or copies its primary.
+/// Why a node may still receive data: it is loading its files, or syncing from its primary.
 fn moving(node: &Value) -> Option<String> {
     let (address, link) = (node["address"].as_str().unwrap_or("a node"), node["master_link_status"].as_str());
     match node["error"].as_str() {

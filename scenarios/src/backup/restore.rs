@@ -1,12 +1,12 @@
-//! The contract's way back, step by step, with nothing that the contract does not say.
+//! Runs the contract's restore procedure step by step, adding nothing to it.
 
 use super::take::Target;
 use crate::steps::Procedure;
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
 
-/// Takes all steps, for the backup of that time: the first that failed, where one did. `part` tells the Jobs of one restore
-/// from those of another.
+/// Runs all steps for the backup taken at `time`; the finding is the first step that failed. `part` distinguishes the
+/// Jobs of different restores.
 ///
 /// # Errors
 /// Gauntlet could not take a step.

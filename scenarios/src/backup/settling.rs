@@ -1,4 +1,4 @@
-//! When what is read after a restore is final: nothing more comes in by itself, and two readings agree.
+//! Decides when the data read after a restore is final: the store has settled, and two reads agree.
 
 use super::dataset::TestDataset;
 use gauntlet_core::checks::input::Read;
@@ -10,24 +10,24 @@ use std::time::{Duration, Instant};
 /// How long a store may load and catch up until clients can read everything.
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
-/// Between two readings that have to agree.
+/// The minimum interval between two reads that must agree.
 const APART: Duration = Duration::from_secs(1);
 
-/// Compares until nothing differs, until what differs is final, or until the store has had its time to settle: what was read last,
-/// beside what was there before.
-pub async fn settled<K: TestDataset>(ctx: &ScenarioContext, kept: &K, before: &K::Dump) -> Read {
+/// Compares until nothing differs, the difference is final, or the timeout expires. Returns the last read, paired with
+/// `before`.
+pub async fn settled<K: TestDataset>(ctx: &ScenarioContext, dataset: &K, before: &K::Dump) -> Read {
     let (started, readings) = (Instant::now(), Mutex::new(Readings::default()));
     let look = async || {
         let at = started.elapsed();
-        let read = match kept.dump().await {
-            Ok(now) => Read::Compared(kept.compared(before.clone(), now)),
+        let read = match dataset.dump().await {
+            Ok(now) => Read::Compared(dataset.compared(before.clone(), now)),
             Err(message) => Read::Unreadable { message },
         };
         let comparison = read.compare().ok();
         if comparison.as_ref().is_some_and(DatasetComparison::is_same) {
             return Ok(read);
         }
-        let is_at_rest = comparison.is_some() && kept.is_at_rest().await.is_ok();
+        let is_at_rest = comparison.is_some() && dataset.is_at_rest().await.is_ok();
         let comparison = comparison.filter(|_| is_at_rest);
         let is_final = readings.lock().unwrap_or_else(PoisonError::into_inner).is_final(at, comparison);
         if is_final { Ok(read) } else { Err(read) }
@@ -36,16 +36,16 @@ pub async fn settled<K: TestDataset>(ctx: &ScenarioContext, kept: &K, before: &K
     settled.unwrap_or_else(|late| late.last_seen)
 }
 
-/// What was read of a store at rest.
+/// Successive reads of a settled store.
 #[derive(Debug, Default)]
 struct Readings {
-    /// What the last one came to, and since when all have come to the same.
+    /// The last comparison, with the time since which all reads have given it.
     same: Option<(Duration, DatasetComparison)>,
 }
 
 impl Readings {
-    /// Whether nothing else will be read: the same was at least [`APART`] before. There is no `comparison` where the store could not
-    /// be read or was not at rest, and then everything begins anew.
+    /// Whether the result is final: it has been the same for at least [`APART`]. `comparison` is `None` if the store
+    /// was unreadable or had not settled, which resets the interval.
     fn is_final(&mut self, at: Duration, comparison: Option<DatasetComparison>) -> bool {
         if let (Some((since, same)), Some(comparison)) = (&self.same, &comparison)
             && same == comparison

@@ -1,4 +1,4 @@
-//! A backup taken now: a Job made from the documented CronJob, and what it left on the claim.
+//! Takes a backup with a Job created from the documented CronJob, and lists its files on the claim.
 
 use super::names;
 use gauntlet_cluster::agent_pod;
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Something on the claim.
+/// A file or folder on the claim.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Entry {
     pub path: String,
@@ -80,7 +80,7 @@ impl<'a> Target<'a> {
         found.ok_or_else(|| Error::harness(format!("there is no CronJob {name}")))
     }
 
-    /// The claim, as the backup's own pods get at it.
+    /// The claim, accessed with the security context of the backup's pods.
     ///
     /// # Errors
     /// As [`Target::cron_job`].
@@ -97,7 +97,7 @@ impl<'a> Target<'a> {
     }
 }
 
-/// What the contract promises of the CronJob against what is there; `check` is one about the store.
+/// Compares the CronJob with the contract's promises; `check` has the store as its subject.
 pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckResult> {
     let spec = json!(cron_job.spec);
     let compare = |name, expected: Value, found: Value| {
@@ -129,14 +129,14 @@ pub async fn job(ctx: &ScenarioContext, target: Target<'_>, name: &str) -> Resul
 /// Runs a Job of the backup to its end; `None` when it did not end in time.
 ///
 /// # Errors
-/// The Job could not be made.
+/// The Job could not be created.
 pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Value) -> Result<Option<Ended>, Error> {
     jobs::create(ctx.access(), target.namespace(), job).await?;
     Ok(await_end(ctx, target.namespace(), name, target.backup.within.0).await.ok())
 }
 
-/// Tells it where a failed job may have tried its only connection before NetworkPolicies had admitted its pod.
-pub async fn tell_if_too_early(ctx: &ScenarioContext, namespace: &str, name: &str) {
+/// Adds a remark if a failed job may have made its only connection attempt before NetworkPolicies admitted its pod.
+pub async fn remark_if_too_early(ctx: &ScenarioContext, namespace: &str, name: &str) {
     let (snapshot, policies) = (ctx.view().snapshot(), late_policies(ctx.cluster()).await);
     let failed = problems(&[startup::Workload::new("Job", namespace, name)], &snapshot, &Existing::default());
     if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
@@ -166,7 +166,7 @@ pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry
 /// Whether a backup's job succeeded; it is `None` when it had not ended `within` its time.
 ///
 /// # Errors
-/// What it came to instead.
+/// The job failed or timed out.
 pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Finding> {
     match ended {
         Some(ended) if ended.succeeded => Ok(ended),

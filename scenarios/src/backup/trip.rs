@@ -1,6 +1,6 @@
-//! `backup.redis` and `backup.nats`: known data is backed up as documented while clients work, then lost, once by
-//! deleting it through the store and once with the volumes, and restored as documented. Everything that was acknowledged
-//! before the backup began must be back.
+//! `backup.redis` and `backup.nats`: the test dataset is backed up as documented while clients work, then lost, once by
+//! deleting it through the store and once with the volumes, and restored as documented. Everything that was
+//! acknowledged before the backup began must be back.
 
 use super::cycle::{BackupCycle, Loss};
 use super::dataset::TestDataset;
@@ -18,7 +18,7 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 
 pub struct BackupRedis;
 
-/// A restore that fails leaves the store as it is, so nobody else may use the cluster after.
+/// A failed restore leaves the store broken, so no other scenario may use the cluster afterwards.
 const CLUSTER: ClusterNeed = ClusterNeed::Own;
 
 pub fn is_redis(kind: &StoreKind) -> bool {
@@ -40,7 +40,7 @@ impl Scenario for BackupRedis {
         match Target::find(deployment, is_redis) {
             None => Err("this overlay has no backup of a Redis Cluster".to_owned()),
             Some(target) if target.store.cli.is_empty() => {
-                Err(format!("the contract does not say how to ask {} (`cli`)", target.store.name.value))
+                Err(format!("the contract does not say how to query {} (`cli`)", target.store.name.value))
             }
             Some(_) => Ok(()),
         }
@@ -48,8 +48,8 @@ impl Scenario for BackupRedis {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let target = Target::find(ctx.deployment(), is_redis).ok_or_else(|| Error::harness("no backup"))?;
-        let keeper = Tool::client(ctx, &Client::Redis(target.store)).await?;
-        there_and_back(ctx, target, &RedisDataset::new(ctx, target, keeper)?).await.map(drop)
+        let tool = Tool::client(ctx, &Client::Redis(target.store)).await?;
+        backup_and_restore(ctx, target, &RedisDataset::new(ctx, target, tool)?).await.map(drop)
     }
 }
 
@@ -79,27 +79,27 @@ impl Scenario for BackupNats {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let target = Target::find(ctx.deployment(), is_nats).ok_or_else(|| Error::harness("no backup"))?;
-        let keeper = Tool::client(ctx, &Client::Nats(target.store)).await?;
-        there_and_back(ctx, target, &NatsDataset::new(target, keeper)).await.map(drop)
+        let tool = Tool::client(ctx, &Client::Nats(target.store)).await?;
+        backup_and_restore(ctx, target, &NatsDataset::new(target, tool)).await.map(drop)
     }
 }
 
-/// Both ways of losing the data; the second is left out when the first could not be mended. Whether everything was as it was after
-/// each.
+/// Runs a cycle for each kind of data loss; the second is skipped if the first was not restored. Returns whether both
+/// restored everything.
 ///
 /// # Errors
-/// Gauntlet could not do its part.
-pub async fn there_and_back<K: TestDataset>(
+/// A harness error.
+pub async fn backup_and_restore<K: TestDataset>(
     ctx: &ScenarioContext,
     target: Target<'_>,
-    kept: &K,
+    dataset: &K,
 ) -> Result<bool, Error> {
     let cron_job = target.cron_job(ctx).await?;
     for result in take::compare(&target.check(ctx, "cron-job"), target.backup, &cron_job) {
         ctx.record(result);
     }
     for (number, loss) in [(1, Loss::Deletion), (2, Loss::Volumes)] {
-        if !(BackupCycle { ctx, target, kept, number, loss }).run().await? {
+        if !(BackupCycle { ctx, target, dataset, number, loss }).run().await? {
             return Ok(false);
         }
     }

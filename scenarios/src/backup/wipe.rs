@@ -1,5 +1,5 @@
-//! Deletes everything in a store through the store itself, as somebody might by mistake. Nothing has to be done to
-//! heal it: the empty store takes new data.
+//! Deletes all data through the store itself, as an operator might by mistake. Healing needs no action: the empty store
+//! accepts writes.
 
 use super::dataset::TestDataset;
 use async_trait::async_trait;
@@ -13,7 +13,7 @@ const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
 pub struct Wipe<'a, K: TestDataset> {
     pub store: String,
-    pub kept: &'a K,
+    pub dataset: &'a K,
 }
 
 #[async_trait]
@@ -23,7 +23,7 @@ impl<K: TestDataset> Fault for Wipe<'_, K> {
     }
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {
-        self.kept.wipe().await
+        self.dataset.wipe().await
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
@@ -31,11 +31,11 @@ impl<K: TestDataset> Fault for Wipe<'_, K> {
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context, &format!("{} to take data", self.store), StoreState::TakesData).await
+        self.shown(fault_context, &format!("{} to accept writes", self.store), StoreState::TakesData).await
     }
 }
 
-/// What is waited for.
+/// The state to wait for.
 #[derive(Clone, Copy)]
 enum StoreState {
     Empty,
@@ -45,13 +45,13 @@ enum StoreState {
 impl<K: TestDataset> Wipe<'_, K> {
     async fn look(&self, wanted: StoreState) -> Result<Observed, String> {
         if matches!(wanted, StoreState::TakesData) {
-            return self.kept.takes_data().await.map(|()| Observed::StoreTakesData);
+            return self.dataset.takes_data().await.map(|()| Observed::StoreTakesData);
         }
-        let dump = self.kept.dump().await?;
-        if self.kept.is_empty(&dump) {
+        let dump = self.dataset.dump().await?;
+        if self.dataset.is_empty(&dump) {
             Ok(Observed::StoreEmpty)
         } else {
-            Err(format!("still there: {}", self.kept.summary(&dump)))
+            Err(format!("still there: {}", self.dataset.summary(&dump)))
         }
     }
 

@@ -36,6 +36,6 @@ impl Scenario for Conformance {
     }
 
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
-        Err(Error::harness("the manifests have decided this already"))
+        Err(Error::harness("this scenario is decided by the manifests alone"))
     }
 }

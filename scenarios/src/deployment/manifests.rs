@@ -18,7 +18,7 @@ impl Scenario for Manifests {
     fn info(&self) -> Info {
         Info {
             name: "deployment.manifests",
-            summary: "what the manifests refer to is there, and budgets let nodes be drained and keep quorums",
+            summary: "referenced objects exist, and disruption budgets allow drains and protect quorums",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(60),
@@ -51,7 +51,7 @@ impl Scenario for Manifests {
             }
             let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, expected.id).when(Situation::NoFault);
             match found.is_empty() {
-                // That workloads start and nodes can be drained, only a cluster shows.
+                // Only a cluster can show that workloads start and nodes can be drained.
                 true => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
                 false => Some(check.broken(Finding::InManifests { mistakes: found })),
             }
@@ -60,7 +60,7 @@ impl Scenario for Manifests {
     }
 
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
-        Err(Error::harness("the manifests have decided this already"))
+        Err(Error::harness("this scenario is decided by the manifests alone"))
     }
 }
 

@@ -36,16 +36,16 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Longer than a program that fails at its start needs to end.
+/// Longer than a program that fails at startup needs to exit.
 const SHORTEST: Duration = Duration::from_secs(15);
 
-/// How long every container has run in the end: some fail later.
+/// How long every container must have run by the end, since some fail late.
 const AGE: Duration = Duration::from_secs(60);
 
-/// The same of a smoke test, which is to take less than a minute.
+/// [`AGE`] for a smoke test, which should take less than a minute.
 const AGE_IN_SMOKE_TESTS: Duration = Duration::from_secs(30);
 
-/// For liveness probes that begin later than a run can wait.
+/// Caps the watch time for liveness probes that start later than a run can wait.
 const LONGEST: Duration = Duration::from_secs(60);
 
 pub struct Ready;
@@ -118,12 +118,12 @@ impl Scenario for Ready {
         let failed = failed_liveness(ctx, from, &running_since(&ctx.workloads, &ctx.view().snapshot())).await?;
         self.check_cron_jobs(ctx).await;
         check_running_jobs(ctx).await;
-        tell_undeclared_probes(ctx);
+        record_undeclared_probes(ctx);
         check_admission(ctx);
         for workload in watched {
             let (watched, pods) = (workload.workload, workload.disturbed(&failed));
             let Some(result) = workload.result(ctx, &failed) else { continue };
-            // Of what was watched for a moment only, nothing can be said to hold.
+            // A watch that was cut short cannot show that a promise holds.
             if !is_cut_short || result.outcome != Outcome::Held {
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
             }
@@ -132,7 +132,7 @@ impl Scenario for Ready {
             confirm_start(ctx);
             ctx.confirm_unremarkable();
         }
-        // What the pods have shown counts also where no client could ask.
+        // The pod results count even if no client could send requests.
         asked.and(replicates.map(drop))
     }
 }
@@ -146,22 +146,24 @@ fn confirm_start(ctx: &ScenarioContext) {
     }
 }
 
-/// A stand-in may answer probes on a port that no container declares; whether the real program does, and its pods become ready, it cannot tell.
-fn tell_undeclared_probes(ctx: &ScenarioContext) {
+/// A stand-in may answer probes on a port that no container declares. Whether the real program does, so that its pods
+/// become ready, is recorded as not judged.
+fn record_undeclared_probes(ctx: &ScenarioContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
     let check = ctx.check(names::WORKLOAD_STARTS, expectation::STARTS.id).when(Situation::NoFault);
     for workload in workloads {
-        // Reports tell the same reason once, however many workloads have it.
+        // Reports show the same reason once, however many workloads have it.
         let why = Finding::not_observed(NotObserved::UndeclaredPorts { ports: ports.clone() });
         ctx.record(check.clone().about(Subject::workload(workload)).not_judged(why));
     }
 }
 
-/// Clients of a run are let in by policies of its own, so that they reach Services which nobody else does.
+/// Checks for Services that NetworkPolicies close to all clients. Gauntlet's clients would not notice: the run's own
+/// policies admit them.
 fn check_admission(ctx: &ScenarioContext) {
-    // What was left out may admit clients, too.
+    // Objects that were left out may admit clients too.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(names::MANIFESTS_CONSISTENT, expectation::ANSWERS.id).when(Situation::NoFault);
     for (service, mistake) in lint::closed_services(&Manifests::of(&manifests)) {
@@ -185,7 +187,7 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
         let (snapshot, existing) = (ctx.view().snapshot(), Existing::read(ctx.access(), &namespaces).await);
         let mut found = problems(&jobs, &snapshot, &existing);
         match settled {
-            // The others have not had their time.
+            // The other jobs have not reached their timeout.
             Ok(_) => found.retain(|problem| problem.workload.has_failed(&snapshot)),
             Err(_) => found.extend(unready(&jobs, &snapshot, &existing, &found, WITHIN)),
         }
@@ -212,16 +214,16 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
     }
 }
 
-/// What became of jobs whose end is not awaited.
+/// The state of jobs whose completion is not awaited.
 #[derive(Debug, PartialEq, Eq)]
 enum Settled {
-    /// Each runs or has ended well.
+    /// Each is running or has succeeded.
     InOrder,
-    /// One has failed for good.
+    /// One has failed permanently.
     Failed,
 }
 
-/// What is certain of these jobs; else what they lack.
+/// The state of these jobs once it is certain; otherwise their unmet conditions.
 fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
     match ready::unmet_conditions(jobs, snapshot, now) {
         unmet if unmet.is_empty() => Ok(Settled::InOrder),
@@ -235,8 +237,8 @@ fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (
     Finding::NotStarted { pod, container, cause: Box::new(cause), log, may_be_too_early, delays }
 }
 
-/// What it means that a job still runs at that age: it may end `within` that time, or any time where nobody awaits it, unless its
-/// command never does.
+/// Judges a job that is still running at `age`. It is not judged if it is younger than `within` or is not awaited,
+/// unless its command never exits.
 fn still_runs(check: &Check, job: &Workload, snapshot: &Snapshot, age: Duration, within: Duration) -> Vec<CheckResult> {
     if (age < within || job.may_run_on) && job.endless_command(snapshot).is_none() {
         let runs = NotObserved::JobRuns { job: job.name.clone(), us: age.as_secs() * 1_000_000 };
@@ -247,11 +249,12 @@ fn still_runs(check: &Check, job: &Workload, snapshot: &Snapshot, age: Duration,
     found.into_iter().map(|problem| check.broken(not_started(problem, vec![], (false, vec![])))).collect()
 }
 
-/// Pods that answer for Services, as endpoints of their own: of a headless one a few, and of others all where there are several.
+/// The pods behind Services, each as its own endpoint: a few of a headless Service, and all of any other that has
+/// several.
 fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapshot) -> Vec<Endpoint> {
     /// They are all alike, and clients of headless Services know how to choose another.
     const OF_HEADLESS: usize = 3;
-    /// More than most Services have; beyond it one of them is hardly ever asked.
+    /// More than most Services have; beyond it, a single pod gets few requests.
     const OF_OTHERS: usize = 20;
     let headless = endpoint::headless(objects);
     let headless = headless.iter().flat_map(|members| reached(members, snapshot).into_iter().take(OF_HEADLESS));
@@ -260,9 +263,9 @@ fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapsh
     headless.chain(others.flat_map(|pods| pods.into_iter().take(OF_OTHERS))).collect()
 }
 
-/// Those of the pods that are ready, where each is reached.
+/// An endpoint for each ready pod of a Service.
 fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
-    /// They are only looked at.
+    /// A low rate: the pods are only probed.
     const REQUESTS_PER_SECOND: u32 = 5;
     let is_its = |pod: &&Arc<Pod>| {
         pod.namespace().as_ref() == Some(&members.namespace)
@@ -296,7 +299,7 @@ fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
 }
 
 impl Ready {
-    /// Their pods start when nobody is looking.
+    /// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
     async fn check_cron_jobs(&self, ctx: &ScenarioContext) {
         let of = |object: &Value| {
             let template = object["spec"]["jobTemplate"]["spec"]["template"]["spec"].clone();
@@ -312,7 +315,7 @@ impl Ready {
             let missing = existing.missing(&namespace, &spec);
             let check = ctx.check(names::MANIFESTS_CONSISTENT, expectation::REFERS.id).when(Situation::NoFault);
             if missing.is_empty() {
-                // Where something may not be listed, nothing is known of it.
+                // If a kind could not be listed, its objects are unknown.
                 if existing.is_complete() {
                     ctx.record(check.about(Subject::workload(name)).held(Finding::AsExpected));
                 }
@@ -325,7 +328,8 @@ impl Ready {
     }
 }
 
-/// Until every container has run for `least`, and its liveness probe has been tried. Pods that have succeeded will not run again.
+/// How long to watch: until every container has run for `least` and its liveness probe has run. Succeeded pods are
+/// ignored.
 fn watch_time(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp, least: Duration) -> Duration {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     let pods = pods.filter(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) != Some("Succeeded"));
@@ -343,7 +347,7 @@ fn watch_time(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp, least
     times.max().unwrap_or_default().clamp(SHORTEST, LONGEST)
 }
 
-/// How long after the start of its container the first try of a probe has ended at the latest.
+/// The latest time after container start at which a probe's first attempt has finished.
 fn tried_after(probe: &Probe) -> Duration {
     let seconds = probe.initial_delay_seconds.unwrap_or(0)
         + probe.period_seconds.unwrap_or(10)
@@ -365,8 +369,8 @@ fn running_since(workloads: &[Workload], snapshot: &Snapshot) -> Since {
     since.collect()
 }
 
-/// What the cluster has said of liveness probes that failed, by namespace and pod: since `from`, or before it of a container
-/// that still runs and is about to be restarted.
+/// Messages of events about failed liveness probes, by namespace and pod: those since `from`, and earlier ones for a
+/// container that still runs and is about to be restarted.
 async fn failed_liveness(
     ctx: &ScenarioContext,
     from: Timestamp,
@@ -391,7 +395,7 @@ fn last(event: &Event) -> Option<Timestamp> {
     event.last_timestamp.as_ref().map(|time| time.0).or_else(|| event.event_time.as_ref().map(|time| time.0))
 }
 
-/// Whether a container that was started then was told to end, for its liveness probe failed. It may take its time.
+/// Whether the container started at `started` is being killed for a failed liveness probe. It may take a while to exit.
 fn is_ending(event: &Event, started: Timestamp) -> bool {
     event.reason.as_deref() == Some("Killing")
         && event.message.as_deref().is_some_and(|message| message.contains("failed liveness probe"))
@@ -415,7 +419,7 @@ struct Watched<'a> {
     first: Running,
     last: Running,
     were_ready: BTreeSet<String>,
-    /// Those that were ready and then were not, though they were not deleted.
+    /// Pods that lost their readiness without being deleted.
     lost: BTreeSet<String>,
 }
 
@@ -441,7 +445,7 @@ impl<'a> Watched<'a> {
                 self.lost.insert(name);
             }
         }
-        // What is gone was deleted, by an autoscaler or a rollout, and did not restart.
+        // Containers that are gone were deleted, by an autoscaler or a rollout, and did not restart.
         let last = &self.last;
         self.first.retain(|name, _| last.contains_key(name));
     }
@@ -458,7 +462,7 @@ impl<'a> Watched<'a> {
         restarted.chain(failed).chain(self.lost.iter().cloned()).collect()
     }
 
-    /// `None` for what had ended before. `failed` are the liveness probes that failed meanwhile.
+    /// `None` if no container of the workload was seen. `failed` are the liveness probes that failed meanwhile.
     fn result(self, ctx: &ScenarioContext, failed: &BTreeMap<(String, String), String>) -> Option<CheckResult> {
         if self.first.is_empty() {
             return None;
@@ -536,7 +540,7 @@ mod tests {
     }
 
     #[test]
-    fn a_container_that_was_told_to_end_is_noticed_until_another_takes_its_place() {
+    fn a_liveness_kill_counts_until_the_container_is_replaced() {
         for (reason, message, started, expected) in [
             ("Killing", "Container c failed liveness probe, will be restarted", "2026-01-01T00:00:00Z", true),
             ("Killing", "Container c failed liveness probe, will be restarted", "2026-01-01T00:00:09Z", false),
@@ -551,7 +555,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_that_nobody_awaits_has_failed_only_if_it_never_ends() {
+    fn a_job_that_is_not_awaited_fails_only_if_its_command_never_exits() {
         let check = Check::new("deployment.ready", names::JOB_ENDS, expectation::STARTS.id);
         let work = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let endless = json!(["sh", "-c", "while true; do sleep 1; done"]);
@@ -582,7 +586,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_a_job_that_has_failed_for_good() {
+    fn a_permanently_failed_job_ends_the_wait() {
         let job = Workload::new("Job", "shop", "migrate").without_end();
         for (condition, expected) in [
             (Some("Failed"), Ok(Settled::Failed)),

@@ -1,4 +1,4 @@
-//! Evictions made on purpose: one that the budget allows must be granted, and one more than it allows refused.
+//! Deliberate evictions: those that the budget allows must be granted, and one more must be refused.
 
 use super::budgets::selects;
 use crate::workload::now_us;
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// How long the pods of a budget may take to be all ready again after the attempts.
 const READY_AGAIN_WITHIN: Duration = Duration::from_secs(120);
 
-/// How long an API server that has too much to do is waited for.
+/// How long to retry while the API server is throttling.
 const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
 
 /// How many evictions a budget allows when all `replicas` are ready.
@@ -53,7 +53,7 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     pods.retain(|pod| ready::is_ready(pod));
     // The last member first, as its controller would take them down.
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.name_any()));
-    // An autoscaler may have added some, and a budget that keeps so many pods lets these go, too.
+    // An autoscaler may have added pods, and a `minAvailable` budget allows evicting those too.
     let there = u32::try_from(pods.len()).unwrap_or(u32::MAX);
     let limit = allowed(budget.allows, there);
     for pod in pods.iter().take(usize::try_from(limit + 1).unwrap_or(usize::MAX)) {
@@ -69,7 +69,7 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     }
     let what = format!("all pods of {} to be ready again", workload.name.value);
     let back = |snapshot: &Snapshot| {
-        // A watch tells of evictions a moment later.
+        // The watch reports evictions a moment later.
         let is_left = |pod: &Pod| pod.uid().is_some_and(|uid| evicted.contains(&uid)) && ready::is_ready(pod);
         match snapshot.pods.iter().find(|pod| is_left(pod)) {
             Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
@@ -87,11 +87,11 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     })
 }
 
-/// Requests an eviction; `None` when the pod is gone. The first may wait for a server that has too much to do; those after
-/// it may not, since meanwhile the pods before would come back.
+/// Requests an eviction; `None` if the pod is gone. Only the first may be retried while the API server is throttling:
+/// during later retries the pods evicted before would come back.
 ///
 /// # Errors
-/// The server had no time.
+/// The API server kept throttling the request.
 async fn evict(
     ctx: &ScenarioContext,
     workload: &Workload,
@@ -109,8 +109,8 @@ async fn evict(
             Eviction::Busy { again } => again,
         };
         if tokio::time::Instant::now() + again > until {
-            return Err(Error::harness(format!("the API server had no time to evict {namespace}/{name}"))
-                .hint("run again when the cluster has less to do"));
+            return Err(Error::harness(format!("the API server was too busy to evict {namespace}/{name}"))
+                .hint("run again when the cluster is less busy"));
         }
         tokio::time::sleep(again).await;
     }
@@ -121,8 +121,8 @@ fn all_ready(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Result<
     if ready >= replicas as usize { Ok(()) } else { Err(format!("{ready}/{replicas} ready")) }
 }
 
-/// Whether the budgets that select the workload, if there are any, have seen all of its pods: what a budget says is true
-/// only of what it has observed.
+/// Whether the budgets that select the workload, if any, have observed all of its pods: a budget's status covers only
+/// those.
 fn all_counted(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
     let pods = ready::pods_of(workload, snapshot);
     for budget in snapshot.budgets.iter().filter(|budget| pods.iter().any(|pod| selects(budget, pod))) {
@@ -136,7 +136,7 @@ fn all_counted(workload: &Workload, replicas: u32, snapshot: &Snapshot) -> Resul
     Ok(())
 }
 
-/// Ready pods of others that the budgets of a workload count, too.
+/// Ready pods of other workloads that this workload's budgets also count.
 fn also_counted(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let own = ready::pods_of(workload, snapshot);
     let budgets = || snapshot.budgets.iter().filter(|budget| own.iter().any(|pod| selects(budget, pod)));
@@ -144,7 +144,7 @@ fn also_counted(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     others.filter(|pod| budgets().any(|budget| selects(budget, pod))).cloned().collect()
 }
 
-/// The promise that a pod breaks by being there: the contract has its workload for other overlays alone.
+/// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
 fn broken_by<'a>(pod: &Arc<Pod>, deployment: Deployment<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
     let has_it = |workload: &&Workload| ready::pods_of(workload, snapshot).contains(pod);
     if deployment.workloads().any(|workload| has_it(&workload)) {

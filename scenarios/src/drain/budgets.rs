@@ -1,4 +1,4 @@
-//! Which disruption budgets hold which pods.
+//! Which disruption budgets select and block which pods.
 
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::manifests;
@@ -16,7 +16,7 @@ pub fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {
         && selector.is_some_and(|selector| manifests::workload::selects(&selector, &labels))
 }
 
-/// The name of a budget that keeps one of these pods where it is, however long anybody waits.
+/// The name of a budget that permanently blocks the eviction of one of these pods.
 pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
     let holds_one = |budget: &&Arc<PodDisruptionBudget>| {
         pods.iter().any(|pod| pod.metadata.deletion_timestamp.is_none() && selects(budget, pod))
@@ -24,7 +24,7 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
     snapshot.budgets.iter().filter(holds_one).find(|budget| allows_none(budget)).map(|budget| budget.name_any())
 }
 
-/// Whether it allows no eviction even with all of its pods ready. Where pods are missing, they may be late.
+/// Whether a budget allows no eviction even with all of its pods ready. Missing pods may just be late.
 fn allows_none(budget: &PodDisruptionBudget) -> bool {
     budget.status.as_ref().is_some_and(|status| {
         let [expected, healthy, desired] =

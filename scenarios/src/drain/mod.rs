@@ -2,7 +2,7 @@
 //!
 //! - [`watch`]: how many members were ready at every moment, and why they went
 //! - [`attempt`]: one eviction that must be refused, one that must be granted
-//! - [`budgets`]: which disruption budgets hold which pods
+//! - [`budgets`]: which disruption budgets select and block which pods
 //! - [`quorum`]: the scenario about quorums
 //! - [`nodes`]: the scenario for every deployment
 
@@ -23,7 +23,7 @@ use gauntlet_core::{Check, Error, Subject};
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
-/// Empties a node that is cordoned, and records whether that was done in time. Whether it was.
+/// Evicts the pods of a cordoned node. Records and returns whether it was empty in time.
 async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: &Check) -> Result<bool, Error> {
     let from_us = now_us();
     let result = match empty(ctx.access(), ctx.view(), node, within, ctx.progress()).await? {
@@ -31,7 +31,7 @@ async fn empty_node(ctx: &ScenarioContext, node: &str, within: Duration, check: 
         Emptied::Late { left } => {
             let snapshot = ctx.view().snapshot();
             let mut pods = left_on(&snapshot.pods, node);
-            // A budget with a number of pods does not know of those that have not been made.
+            // A budget with an absolute number does not count pods that have not been created yet.
             let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
             pods.retain(|pod| !incomplete().any(|workload| workload.pods(&snapshot).any(|own| own == pod)));
             let blocking = budgets::blocking(&snapshot, &pods);

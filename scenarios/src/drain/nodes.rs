@@ -1,4 +1,5 @@
-//! `drain.nodes`: every node in turn is drained while clients ask every Service and write to every store. It needs no contract.
+//! `drain.nodes`: every node in turn is drained while clients send requests to every Service and write to every store.
+//! It needs no contract.
 
 use super::empty_node;
 use crate::workload::{Writers, checks, now_us, start_asking};
@@ -13,10 +14,10 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// How long a node may take to be empty: as long as `kubectl drain` is mostly given before an upgrade goes on.
+/// Drain timeout: the usual one for `kubectl drain` during an upgrade.
 const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 
-/// How long a Service with several pods may be without an answer: its pods are asked to leave, and others are there.
+/// Allowed unavailability of a Service with several pods: evictions are graceful, and other pods remain.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct DrainNodes;
@@ -49,7 +50,7 @@ impl Scenario for DrainNodes {
         for node in ctx.cluster().workers() {
             is_steady = drain(ctx, node, &control).await?;
             if !is_steady {
-                ctx.note(format!("what is known after {node} decides: no further node is drained"));
+                ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
                 break;
             }
         }

@@ -74,13 +74,13 @@ impl Scenario for DrainQuorum {
     }
 }
 
-/// Everything that is done to the cluster: evictions on purpose, then the drains.
+/// All disruptions: deliberate evictions, then the drains.
 async fn disturb(ctx: &ScenarioContext, drain: &Drain, control: &Control, watcher: &Watcher) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
     exhaust_budgets(ctx, watcher).await?;
     for node in ctx.cluster().workers() {
         if !drain_node(ctx, drain, node, control, watcher).await? {
-            ctx.note(format!("what is known after {node} decides: no further node is drained"));
+            ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
             break;
         }
     }
@@ -96,9 +96,9 @@ async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher) -> Result<(),
             ctx.note(format!("{workload}: the contract promises no budget, so none is exhausted"));
         }
     }
-    for round in rounds(deployment) {
+    for batch in batches(deployment) {
         let mut attempts = Vec::new();
-        for (budget, workload) in round {
+        for (budget, workload) in batch {
             watcher.began(Situation::PodsEvicted(workload.name.value.clone()));
             attempts.push(attempt::exhaust(ctx, budget, workload));
         }
@@ -109,21 +109,21 @@ async fn exhaust_budgets(ctx: &ScenarioContext, watcher: &Watcher) -> Result<(),
     Ok(())
 }
 
-/// The budgets that are used up at the same time, in order. One that keeps a quorum has a round of its own: clients bear the loss
-/// of members of one store, not of all. The others are independent of each other.
-fn rounds(deployment: Deployment<'_>) -> Vec<Vec<(&Budget, &Workload)>> {
-    let (mut rounds, mut others) = (Vec::new(), Vec::new());
+/// Batches of budgets that are exhausted concurrently, in order. A budget that protects a quorum gets its own batch:
+/// clients tolerate losing members of one store, not of all. The other budgets are independent.
+fn batches(deployment: Deployment<'_>) -> Vec<Vec<(&Budget, &Workload)>> {
+    let (mut batches, mut others) = (Vec::new(), Vec::new());
     for budget in deployment.budgets() {
         let Some(workload) = deployment.workload(&budget.workload.value) else { continue };
         let has_quorum = deployment.quorums().any(|quorum| quorum.workload.value == budget.workload.value);
-        if has_quorum { rounds.push(vec![(budget, workload)]) } else { others.push((budget, workload)) }
+        if has_quorum { batches.push(vec![(budget, workload)]) } else { others.push((budget, workload)) }
     }
-    rounds.extend((!others.is_empty()).then_some(others));
-    rounds
+    batches.extend((!others.is_empty()).then_some(others));
+    batches
 }
 
-/// Drains one node and brings it back. A drain that does not end is a broken promise and no error. Whether it ended and
-/// the system was in its steady state again.
+/// Drains one node and uncordons it. A drain that times out is a broken promise, not an error. Returns whether it
+/// completed and the system regained its steady state.
 async fn drain_node(
     ctx: &ScenarioContext,
     drain: &Drain,
@@ -148,7 +148,7 @@ async fn drain_node(
     Ok(observed.seen && is_steady)
 }
 
-/// A quorum that an eviction has broken, in words.
+/// Describes a quorum that an eviction has broken.
 fn lost_quorum(ctx: &ScenarioContext, watcher: &Watcher) -> Option<String> {
     let lowest = watcher.seen();
     ctx.deployment().quorums().find_map(|quorum| {
@@ -194,9 +194,9 @@ mod tests {
     #[test]
     fn budgets_of_quorums_are_used_up_one_by_one_and_all_others_at_once() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let rounds = rounds(contract.deployment(None).unwrap());
+        let batches = batches(contract.deployment(None).unwrap());
         let name = |(_, workload): &(&Budget, &Workload)| workload.name.value.clone();
-        let names: Vec<Vec<String>> = rounds.iter().map(|round| round.iter().map(name).collect()).collect();
+        let names: Vec<Vec<String>> = batches.iter().map(|batch| batch.iter().map(name).collect()).collect();
         assert_eq!(names[..2], [["cordum-nats"], ["cordum-redis"]]);
         assert_eq!(names[2].len(), 5, "{names:?}");
         assert_eq!(names.len(), 3);

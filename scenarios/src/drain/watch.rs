@@ -1,7 +1,7 @@
 //! How many members of each quorum every eviction left ready.
 //!
-//! A member that is evicted takes others with it at times: a replica that has lost its primary is not ready either. That
-//! is no eviction below the floor. What counts is how many were ready when a member began to leave.
+//! Evicting a member can make others unready: a replica that has lost its primary is not ready either. That is not an
+//! eviction below the quorum. What counts is how many were ready when a member began terminating.
 
 use crate::workload::now_us;
 use gauntlet_cluster::ready;
@@ -18,12 +18,12 @@ use std::sync::{Mutex, PoisonError};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Seen {
     members: BTreeMap<String, Vec<Members>>,
-    /// Members that are known to have begun to leave, by uid.
+    /// Uids of members that were seen terminating.
     leaving: BTreeSet<String>,
 }
 
 impl Seen {
-    /// Takes one moment into account.
+    /// Records one snapshot.
     pub fn see(&mut self, deployment: Deployment<'_>, snapshot: &Snapshot, at_us: u64) {
         for quorum in deployment.quorums() {
             let Some(ready) = ready_members(deployment, quorum, snapshot) else { continue };
@@ -43,7 +43,7 @@ impl Seen {
         self.members.get(workload).map_or(&[], Vec::as_slice)
     }
 
-    /// How few were ready when a member had just begun to leave; `None` when none ever did.
+    /// The lowest ready count just after a member began terminating; `None` if none did.
     pub fn after_leaving(&self, workload: &str) -> Option<u32> {
         self.of(workload).iter().filter(|members| !members.leaving.is_empty()).map(|members| members.ready).min()
     }
@@ -56,7 +56,7 @@ pub fn ready_members(deployment: Deployment<'_>, quorum: &Quorum, snapshot: &Sna
     u32::try_from(ready).ok()
 }
 
-/// Watches until it is dropped; `seen` is what it has seen.
+/// Records quorum members and disruptions over time.
 pub struct Watcher {
     seen: Mutex<Seen>,
     disruptions: Mutex<Vec<Began>>,
@@ -67,7 +67,7 @@ impl Watcher {
         Self { seen: Mutex::default(), disruptions: Mutex::default() }
     }
 
-    /// Takes every change of the view into account; never ends by itself.
+    /// Records every change of the view; never returns.
     pub async fn run(&self, deployment: Deployment<'_>, view: &View) {
         let mut changes = view.changes();
         view.complete().await;
@@ -79,7 +79,7 @@ impl Watcher {
         }
     }
 
-    /// The cluster goes through that from now on.
+    /// Records that a disruption begins now.
     pub fn began(&self, what: Situation) {
         let began = Began { at_us: now_us(), what };
         self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).push(began);

@@ -1,4 +1,4 @@
-//! What the members of an etcd say of themselves and of their leader, and what it amounts to. Pure.
+//! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
 
 use crate::nats::peers::label;
 use serde::Deserialize;
@@ -9,7 +9,7 @@ pub struct Answer {
     members: Vec<Member>,
 }
 
-/// What one member has answered; ids are empty where it has not.
+/// One member's status; ids are empty if it did not respond.
 #[derive(Debug, Clone, Deserialize)]
 struct Member {
     endpoint: String,
@@ -36,9 +36,9 @@ impl Member {
 
 impl Answer {
     /// # Errors
-    /// It is no such answer.
+    /// The text is not a member status.
     pub fn parse(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("no answer about members: {error}"))
+        serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
     }
 
     /// The pod of the leader that all `members` follow.
@@ -67,7 +67,7 @@ impl Answer {
         self.members.iter().map(|member| member.revision).max().unwrap_or_default()
     }
 
-    /// The pods that lack something up to that revision.
+    /// The pods whose revision is lower than `revision`.
     pub fn behind(&self, revision: u64) -> Vec<&str> {
         self.members.iter().filter(|member| member.revision < revision).map(Member::pod).collect()
     }
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_caught_up_has_the_last_revision() {
+    fn members_below_a_revision_are_behind() {
         let answer = answer(&[("c", "1", "1", 7), ("c", "2", "1", 5), ("c", "3", "1", 9)]);
         assert_eq!(answer.newest(), 9);
         assert_eq!(answer.behind(7), ["etcd-1"]);

@@ -1,6 +1,6 @@
-//! `etcd.member-loss`: the leader of an etcd is killed and kept down, and the others must go on in time. Then so many members are down
-//! that the others are no quorum: no write may be acknowledged and no linearizable read answered. Members that are back must catch up,
-//! with everything there that ever was acknowledged.
+//! `etcd.member-loss`: the etcd leader is killed and held down, and the other members must resume service in time. Then
+//! enough members are stopped to lose quorum: no write may be acknowledged and no linearizable read answered. Members
+//! that return must catch up, and no acknowledged write may be lost.
 
 use super::answers::Answer;
 use crate::nats::members::Members;
@@ -24,19 +24,20 @@ use kube::ResourceExt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Successes of every client that show that it is at work.
+/// Successful operations per client that show that it is working.
 const AT_WORK: u64 = 50;
 
 /// Where a cluster has just started, its members find each other within seconds.
 const AGREE_WITHIN: Duration = Duration::from_secs(60);
 
-/// The slowest election: a member stands for it one to two election timeouts after the last heartbeat, by default 1 s (etcd, `Tuning`).
+/// The slowest election: a member campaigns one to two election timeouts after the last heartbeat, by default 1 s
+/// (etcd, `Tuning`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(2);
 
-/// Where nobody promises a time: two elections, and the time in which requests that were under way come to their end.
+/// The default if the contract promises no time: two elections, plus time for in-flight requests to finish.
 const RESUMES_WITHIN: Duration = Duration::from_secs(10);
 
-/// The same where members have to start first.
+/// The default after a quorum loss, when members have to start first.
 const RESTORED_WITHIN: Duration = Duration::from_secs(40);
 
 /// An etcd that survives the loss of a member.
@@ -47,11 +48,11 @@ struct Etcd<'a> {
     members: u32,
     /// Clients are served again this long after a member was lost.
     resumes_within: Duration,
-    /// The same after a quorum came back.
+    /// Clients are served again this long after quorum is restored.
     restored_within: Duration,
     /// All members are current this long after the last one may start.
     whole_within: Duration,
-    /// What that is promised under.
+    /// The id of the promise that sets these limits.
     promise: &'a str,
 }
 
@@ -64,12 +65,12 @@ impl<'a> Etcd<'a> {
         let workload = workload.ok_or_else(|| format!("this overlay has no workload for {name}"))?;
         let members = deployment.replicas(workload);
         if members < 3 {
-            return Err(format!("{name} with {members} members survives no loss"));
+            return Err(format!("{name} with {members} members cannot survive the loss of one"));
         }
         let endpoints = store.endpoints.len();
         if endpoints < members as usize {
             return Err(format!(
-                "the contract has {endpoints} endpoints of {name}, so not all {members} members can be asked"
+                "the contract has {endpoints} endpoints of {name}, so not all {members} members can be queried"
             ));
         }
         let objective = deployment.consensus(name);
@@ -130,13 +131,13 @@ impl Scenario for MemberLoss {
     }
 }
 
-/// A time in which clients had to be served again, in microseconds since 1970.
+/// A window in which clients had to be served again, in microseconds since the Unix epoch.
 struct Window {
-    /// What it is the time after.
+    /// The situation that the window follows.
     situation: Situation,
     served: TimeWindow,
     within: Duration,
-    /// In which there was no quorum.
+    /// The time without a quorum.
     unserved: Option<TimeWindow>,
 }
 
@@ -159,7 +160,8 @@ impl Loss<'_> {
         self.fleet.ask(self.etcd.name(), "peers").await.and_then(|text| Answer::parse(&text))
     }
 
-    /// The pod that leads all others. Members that are no cluster serve clients, too, each with other data.
+    /// Checks that all members follow one leader, and returns its pod. Split members would serve clients too, each with
+    /// different data.
     async fn check_agreement(&self) -> Option<String> {
         let look = async || self.ask().await?.leader(self.etcd.members);
         let agreed = self.ctx.poll_until("all members to follow one leader", AGREE_WITHIN, look).await;
@@ -186,8 +188,7 @@ impl Loss<'_> {
         Ok(Some(Window { situation: Situation::PodDown(leader.to_owned()), served, within, unserved: None }))
     }
 
-    /// Keeps so many members down that the others are no quorum, for longer than probes are patient. `None` where the faults had no
-    /// effect.
+    /// Holds down enough members to lose quorum, for longer than probes tolerate. `None` if the faults had no effect.
     async fn lose_quorum(&self) -> Result<Option<Window>, Error> {
         let (ctx, within) = (self.ctx, self.etcd.restored_within);
         let victims = victims(ctx, &self.members.pods());
@@ -229,7 +230,7 @@ impl Loss<'_> {
             let behind = answer.behind(before);
             match behind.is_empty() {
                 true => Ok(()),
-                false if before == u64::MAX => Err("they have answered once".to_owned()),
+                false if before == u64::MAX => Err("only one status sample so far".to_owned()),
                 false => Err(format!("{} lack revisions up to {before}", behind.join(", "))),
             }
         };
@@ -270,7 +271,7 @@ fn judge(
             checks::needs_quorum(ctx, histories, name, check(id, window), (unserved, group));
         }
     }
-    // An etcd acknowledges what most members have on their disks.
+    // etcd acknowledges a write only once a majority has it on disk.
     let nothing = checks::Allowance { plain_percent: 0.0, replicated: 0 };
     checks::acknowledged_to(ctx, histories, Client::Etcd(etcd.store), nothing, expectation::KEEPS_DATA.id);
 }
@@ -301,7 +302,7 @@ mod tests {
             ("etcd", (3, 3), "", Some((10, expectation::SERVES.id))),
             ("etcd", (3, 3), objective, Some((3, "ha"))),
             ("etcd", (1, 1), "", None),
-            // Of two members nobody knows whom they follow.
+            // The leader of two of the members cannot be queried.
             ("etcd", (3, 1), "", None),
             ("{postgres: {database: a, user: a}}", (3, 3), "", None),
         ] {

@@ -1,6 +1,6 @@
 //! Losing members of an etcd.
 //!
-//! - [`answers`]: what members say of themselves and of their leader
+//! - [`answers`]: the status that members report about themselves and their leader
 //! - [`member_loss`]: the scenario
 
 pub mod answers;

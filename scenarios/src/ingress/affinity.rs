@@ -15,15 +15,15 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-/// The cookie's name where no annotation says so.
+/// The default cookie name.
 const COOKIE: &str = "INGRESSCOOKIE";
 
-/// Whether somebody asks for it.
+/// Whether the annotations request affinity.
 pub fn is_wanted(wanted: &Annotations) -> bool {
     wanted.get("affinity").is_some_and(|value| !means_no(value))
 }
 
-/// Why the controller does not bring clients back to their pod.
+/// Why the affinity annotations have no effect.
 pub fn without_effect(route: &Route) -> Option<IngressMistake> {
     let annotations = &route.annotations;
     let affinity = annotations.get("affinity");
@@ -79,19 +79,19 @@ fn cookie(route: &Route) -> &str {
     route.annotations.get("session-cookie-name").map(String::as_str).filter(is_plain).unwrap_or(COOKIE)
 }
 
-/// The variable that tells clients apart. Paths of an Ingress share the cookie.
+/// The nginx variable that identifies a client. Paths of an Ingress share the cookie.
 fn client(route: &Route) -> String {
     let name = format!("client_{}_{}", route.namespace, route.ingress);
     name.replace(|c: char| !c.is_ascii_alphanumeric(), "_")
 }
 
-/// What stands for its pods in the configuration.
+/// The name of the route's nginx upstream.
 pub fn upstream(route: &Route) -> Option<String> {
     let backend = route.backend.as_ref().ok().filter(|_| !route.pods.is_empty())?;
     Some(format!("{}.{}", route.ingress, backend.replace(':', ".")))
 }
 
-/// What chooses among the pods, for the configuration as a whole.
+/// The `map` and `upstream` directives that choose a pod, for the `http` block.
 pub fn balancer(route: &Route) -> Vec<String> {
     let Some(upstream) = upstream(route) else { return vec![] };
     let (client, cookie) = (client(route), cookie(route));
@@ -123,7 +123,7 @@ pub struct Visits {
 }
 
 impl Visits {
-    /// Only where new clients come to several pods does it say anything that one client does not.
+    /// Affinity is proven only if new clients reach several pods while the returning client stays on one.
     pub fn judge(&self) -> (Outcome, Finding) {
         let (new, returning) = (self.new.len(), self.same.len());
         let outcome = match (new, returning) {

@@ -20,11 +20,11 @@ pub struct Host {
     pub name: String,
     /// Whether an entry of `tls` names it. Otherwise it may be meant for plain HTTP.
     pub is_named: bool,
-    /// That of its entry, or else all.
+    /// The Secret of its `tls` entry, or else those of all entries.
     pub secrets: Vec<String>,
 }
 
-/// Those of all Ingresses. Where an entry names no Secret, the controller has a certificate of its own.
+/// The hosts of all Ingresses. If an entry names no Secret, the controller uses its default certificate.
 pub fn hosts(objects: &[Value]) -> Vec<Host> {
     let manifests = Manifest::rendered(objects);
     let ingresses = manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
@@ -52,8 +52,8 @@ fn of_ingress(ingress: &Manifest) -> Vec<Host> {
     names.collect::<BTreeSet<&str>>().into_iter().map(host).collect()
 }
 
-/// What is wrong with a Secret as that of a host, by its keys `tls.crt` and `tls.key`. Where one of them is missing or they do not
-/// belong together, ingress-nginx shows a certificate of its own, which no client trusts.
+/// Checks a Secret's `tls.crt` and `tls.key` for a host. If one is missing or they do not match, ingress-nginx serves
+/// its default certificate, which no client trusts.
 pub fn problem(
     certificate: Option<&[u8]>,
     key: Option<&[u8]>,
@@ -86,9 +86,9 @@ fn covers(certificate: &CertificateDer<'_>, host: &str) -> Result<(), String> {
 
 fn out_of_date(certificate: &CertificateDer<'_>, now: UnixTime) -> Option<CertificateProblem> {
     let certificate = ParsedCertificate::try_from(certificate).ok()?;
-    let (nobody, algorithms) = (RootCertStore::empty(), ring::default_provider().signature_verification_algorithms);
-    // Who has signed it is not asked here, and its time is looked at before that.
-    let verified = verify_server_cert_signed_by_trust_anchor(&certificate, &nobody, &[], now, algorithms.all);
+    let (no_roots, algorithms) = (RootCertStore::empty(), ring::default_provider().signature_verification_algorithms);
+    // The issuer does not matter here: the validity period is checked before it.
+    let verified = verify_server_cert_signed_by_trust_anchor(&certificate, &no_roots, &[], now, algorithms.all);
     let days = |from: UnixTime, to: UnixTime| to.as_secs().saturating_sub(from.as_secs()) / 86400;
     match verified {
         Err(Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. })) => {
@@ -131,7 +131,7 @@ o+pJqNVhwhsK76CJ
 -----END CERTIFICATE-----
 ";
 
-    /// Its key, which is for nothing else.
+    /// The certificate's key, used only in these tests.
     const KEY: &str = "-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgZg6dBJMrDgttGZyd
 +09IBSKd8eRCS747o/Af4tI59PGhRANCAAThjhR3EOBMDQpUg07TUOYcW5JRdLC9
@@ -139,7 +139,7 @@ kSGUAmthN2EJWKe03MU64asqTUXvGxaivUqAtpBuMNlyE+9KCJNVro1T
 -----END PRIVATE KEY-----
 ";
 
-    /// A key of nobody.
+    /// A key that matches no certificate.
     const OTHER_KEY: &str = "-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgsJ+Qovu7jep+o4Ep
 Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
@@ -147,7 +147,7 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
 -----END PRIVATE KEY-----
 ";
 
-    /// Of some day in 2030.
+    /// A day in 2030, as Unix time.
     const NOW: u64 = 1_893_456_000;
 
     fn found(certificate: Option<&str>, key: Option<&str>, host: &str, now: u64) -> Option<CertificateProblem> {

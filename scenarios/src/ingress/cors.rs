@@ -1,20 +1,22 @@
-//! CORS: what ingress-nginx makes of its annotations, and whether preflights come to what their author means. Pure.
+//! CORS: how ingress-nginx interprets the annotations, and whether preflight responses match their author's intent.
+//! Pure.
 //!
-//! Two readings on purpose: the controller takes a list of origins that it does not understand for `*`, and overlooks an origin without
-//! a scheme.
+//! The two differ: the controller treats a list of origins that it cannot parse as `*`, and ignores an origin without a
+//! scheme.
 
 use super::proxy::Answer;
 use super::table::{Annotations, boolean, means_no};
 use gauntlet_core::ingress::IngressMistake;
 use std::collections::BTreeSet;
 
-/// Allowed where no annotation names others.
+/// The default allowed methods.
 const METHODS: &str = "GET, PUT, POST, DELETE, PATCH, OPTIONS";
 
 /// An origin that no annotation names.
 const FOREIGN: &str = "https://foreign.invalid";
 
-/// Directives of a location that answer preflights. Other answers get no headers here: whoever may ask is decided before.
+/// Directives of a location that answer preflights. Other responses get no CORS headers here: the preflight decides
+/// access.
 pub fn directives(annotations: &Annotations) -> String {
     if boolean(annotations, "enable-cors") != Some(true) {
         return String::new();
@@ -59,7 +61,7 @@ fn is_understood(origin: &str) -> bool {
         && port.chars().all(|c| c.is_ascii_digit())
 }
 
-/// Origins to ask for, and whether each is meant to be allowed. None where CORS is not asked for.
+/// Origins to send preflights for, and whether each should be allowed. Empty if CORS is not enabled.
 pub fn preflights(wanted: &Annotations) -> Vec<(String, bool)> {
     if wanted.get("enable-cors").is_none_or(|value| means_no(value)) {
         return vec![];
@@ -73,14 +75,14 @@ pub fn preflights(wanted: &Annotations) -> Vec<(String, bool)> {
     named.chain([(FOREIGN.to_owned(), false)]).collect()
 }
 
-/// Why what an Ingress says of CORS does nothing: nobody has switched it on, or off on purpose.
+/// The mistake if an Ingress has CORS annotations but no `enable-cors`, neither true nor false.
 pub fn without_effect(wanted: &Annotations) -> Option<IngressMistake> {
     let name = wanted.keys().find(|name| name.starts_with("cors-"))?;
     let is_open = !wanted.contains_key("enable-cors");
     is_open.then(|| IngressMistake::CorsNotEnabled { annotation: name.clone() })
 }
 
-/// What a browser sends for an origin as people write it: with a scheme, and without a slash at the end.
+/// The `Origin` that a browser sends for a configured origin: with a scheme, and without a trailing slash.
 fn example(origin: &str) -> String {
     let plain = origin.trim_end_matches('/').replacen("*.", "any.", 1);
     if plain == "null" || plain.contains("://") { plain } else { format!("https://{plain}") }
@@ -139,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn preflights_follow_from_what_people_mean() {
+    fn preflights_follow_the_intended_origins() {
         let of = |origins: &str| preflights(&annotations(&[("enable-cors", "true"), ("cors-allow-origin", origins)]));
         assert_eq!(of("*"), [(FOREIGN.to_owned(), true)]);
         let expected = [("https://any.shop.example", true), ("https://b.example", true), (FOREIGN, false)];

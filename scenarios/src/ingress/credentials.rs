@@ -1,15 +1,15 @@
-//! Credentials that an Ingress asks for. ingress-nginx denies routes for which it has none. Otherwise requests are sent on as those of a
-//! client that has them: that nginx refuses all others says nothing of the deployment.
+//! Credentials that an Ingress requires. ingress-nginx denies routes whose credentials are missing. Other routes are
+//! proxied as if the client were authenticated: testing that nginx rejects other clients would not test the deployment.
 
 use super::table::{Annotations, Route};
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use std::collections::BTreeSet;
 
-/// Lets routes lead nowhere whose credentials the cluster does not have.
+/// Marks routes as denied if the cluster lacks their credentials.
 pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
     let secret = |route: &Route| Some((route.namespace.clone(), route.secret.clone()?));
     let secrets: BTreeSet<(String, String)> = routes.iter().filter_map(secret).collect();
@@ -18,7 +18,7 @@ pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
         let found = match api.get_opt(&name).await {
             Ok(found) => found,
             Err(error) => {
-                let why = said(&error);
+                let why = error_message(&error);
                 ctx.remark(format!(
                     "not judged: the credentials in Secret {namespace}/{name}, which cannot be read: {why}"
                 ));
@@ -37,7 +37,7 @@ pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
 
 /// Why ingress-nginx denies a route whose Secret has these keys, or is not there.
 fn denial(annotations: &Annotations, secret: &str, keys: Option<&BTreeSet<String>>) -> Option<MistakeKind> {
-    // Of a map each key is a user.
+    // In an `auth-map` Secret each key is a user.
     let is_map = annotations.get("auth-secret-type").is_some_and(|kind| kind == "auth-map");
     let secret = secret.to_owned();
     match keys {

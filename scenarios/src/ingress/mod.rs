@@ -1,13 +1,13 @@
-//! The way in from outside: `ingress.routes` asks every route of every Ingress.
+//! External traffic: `ingress.routes` sends a request to every route of every Ingress.
 //!
 //! - `routes`: the scenario
 //! - `table`: the routes, from the manifests
-//! - `nginx`: what an nginx makes of them, with the annotations of ingress-nginx
-//! - `proxy`: that nginx, in the place where the cluster's controller stands
+//! - `nginx`: their nginx configuration, with the annotations of ingress-nginx
+//! - `proxy`: runs that nginx with the namespace and labels of the cluster's controller
 //! - `traefik`: the same for IngressRoutes, through a Traefik
 //! - `credentials`: those that clients need for a route
-//! - `settings`: what an Ingress asks for beside the way: `certificates`, `cors` and `rate`
-//! - `promises`: what its annotations promise to whoever comes in: `redirect`, `timeouts`, `affinity` and `tls_versions`
+//! - `settings`: Ingress settings other than routing: `certificates`, `cors` and `rate`
+//! - `promises`: what annotations promise to clients: `redirect`, `timeouts`, `affinity` and `tls_versions`
 
 mod affinity;
 mod certificates;

@@ -8,10 +8,10 @@ use super::{affinity, cors, rate, redirect};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-/// Where it listens to what came over HTTPS: whoever ends TLS stands before it.
+/// The port for requests that count as HTTPS, with TLS terminated in front of nginx.
 pub const PORT: u16 = 8080;
 
-/// Where it listens to what came over plain HTTP.
+/// The port for plain HTTP requests.
 pub const PLAIN_PORT: u16 = 8081;
 
 /// All routes, a server for each host. Of two equal paths the first one counts.
@@ -20,7 +20,7 @@ pub fn configuration(routes: &[Route]) -> String {
     for route in routes {
         hosts.entry(route.host.as_deref()).or_default().push(route);
     }
-    // Whoever asks for another host gets an answer that no route gives.
+    // Requests for unknown hosts go to the default server.
     hosts.entry(None).or_default();
     let servers: String = hosts.iter().map(|(host, routes)| server(*host, routes)).collect();
     let shared = routes.iter().flat_map(|route| rate::zone(route).into_iter().chain(affinity::balancer(route)));
@@ -66,7 +66,7 @@ fn server_start(host: Option<&str>) -> String {
     format!("  server {{\n    server_name {};\n", host.unwrap_or("_"))
 }
 
-/// What a configuration has for a directive where a route is served, whichever Ingress that comes from.
+/// The value of a directive in the location that serves a route, whichever Ingress that location comes from.
 pub fn setting<'a>(configuration: &'a str, route: &Route, directive: &str) -> Option<&'a str> {
     let (_, server) = configuration.split_once(&server_start(route.host.as_deref()))?;
     let (server, _) = server.split_once("\n  }\n")?;
@@ -99,7 +99,7 @@ fn locations(route: &Route) -> Vec<String> {
 fn directives(route: &Route) -> String {
     let Ok(backend) = &route.backend else { return "      return 503;\n".to_owned() };
     let seconds = |annotation: &str, default: u64| {
-        // What is no number is overlooked.
+        // Non-numeric values are ignored.
         let value = route.annotations.get(annotation).and_then(|value| value.parse().ok());
         value.unwrap_or(default)
     };
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_setting_is_that_of_whoever_serves_the_route() {
+    fn a_setting_comes_from_the_location_that_serves_the_route() {
         let hour = json!({"nginx.ingress.kubernetes.io/proxy-read-timeout": "3600"});
         let (paths, other) = (json!([path("/api", "Prefix", "web")]), json!([path("/", "Prefix", "web")]));
         let read = |routes: &[Route], at: usize| {

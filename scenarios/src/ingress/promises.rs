@@ -1,5 +1,5 @@
-//! What annotations of an Ingress promise to whoever comes in, and whether it is so: HTTPS for those who come without, time for silent
-//! connections, the same pod for a client that comes back, and versions of TLS.
+//! Checks what the annotations of an Ingress promise to clients: the HTTPS redirect, timeouts of idle connections,
+//! session affinity and TLS versions.
 
 use super::affinity::{self, Visits};
 use super::proxy::Proxy;
@@ -15,7 +15,7 @@ use gauntlet_engine::ScenarioContext;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// New clients until two pods have answered: with two pods, hardly ever more than a few.
+/// The most new clients to try until two pods have answered; with two pods a few are nearly always enough.
 const NEW_CLIENTS: usize = 20;
 
 /// How often one client comes back. With two pods and no affinity it stays at one by chance in 1 of 1,000 runs.
@@ -31,7 +31,8 @@ pub struct Promises<'a> {
 }
 
 impl Promises<'_> {
-    /// Judges all that it makes. `no_silence` is why no connection is to be left silent for more than a minute.
+    /// Judges all of its promises. `no_silence` is the reason, if any, not to leave a connection idle for more than a
+    /// minute.
     pub async fn judge(&self, no_silence: Option<NoSilence>) {
         let results =
             [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions()];
@@ -63,7 +64,7 @@ impl Promises<'_> {
         self.routes.iter().map(|route| route.url()).collect()
     }
 
-    /// Lets new clients come until two pods have answered, and one of them come back.
+    /// Sends requests as new clients until two pods have answered, then repeatedly as one returning client.
     async fn affinity(&self) -> Option<CheckResult> {
         let route = self.routes.first().filter(|_| affinity::is_wanted(self.wanted))?;
         let (check, url) = (self.check(names::SESSION_AFFINITY, &["affinity"]), route.url());
@@ -104,7 +105,8 @@ impl Promises<'_> {
         Ok(visits)
     }
 
-    /// Nobody waits for an hour: what nginx runs with decides, and more than its usual minute is tried where that is possible.
+    /// Long timeouts are not waited out: nginx's configuration decides, and where possible a connection is left idle
+    /// for longer than the default minute.
     async fn timeouts(&self, no_silence: Option<NoSilence>) -> Option<CheckResult> {
         let annotations = timeouts::annotations(self.wanted);
         if annotations.is_empty() {
@@ -123,28 +125,28 @@ impl Promises<'_> {
         })
     }
 
-    /// What nginx runs with on a route.
+    /// The value of an nginx directive on a route.
     fn setting(&self, route: &Route, directive: &str) -> Option<&str> {
         nginx::setting(&self.proxy.configuration, route, directive)
     }
 
-    /// Routes on which nginx has other times than those that are wanted.
+    /// Routes on which nginx's timeouts differ from the wanted ones.
     fn other_times(&self) -> BTreeMap<String, Vec<IngressMistake>> {
         let mistakes = |route: &&Route| timeouts::mistakes(self.wanted, |directive| self.setting(route, directive));
         let of_routes = self.routes.iter().map(|route| (route.url(), mistakes(route)));
         of_routes.filter(|(_, mistakes)| !mistakes.is_empty()).collect()
     }
 
-    /// Where a connection may be silent for longer than a minute.
+    /// The URL of a route whose connections may be idle for longer than a minute.
     fn lasting(&self) -> Option<String> {
         let lasts = |route: &&&Route| timeouts::outlasts(IDLE, |directive| self.setting(route, directive));
         self.routes.iter().find(lasts).map(|route| route.url())
     }
 
-    /// Leaves a WebSocket silent, and says whether it outlives that.
+    /// Leaves a WebSocket idle, and returns whether it stays open.
     ///
     /// # Errors
-    /// Why none was.
+    /// Why this was not tried.
     async fn silence(&self, no_silence: Option<NoSilence>) -> Result<Result<(), Finding>, NoSilence> {
         if let Some(reason) = no_silence {
             return Err(reason);

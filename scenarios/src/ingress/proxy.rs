@@ -1,4 +1,5 @@
-//! An nginx of ours, where the controller of ingress-nginx stands: policies that let that one in let this one in too. Likewise a Traefik.
+//! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
+//! NetworkPolicies admit it. Likewise for Traefik.
 
 use super::nginx::{PLAIN_PORT, PORT};
 use crate::workload::guest::{Guest, Place};
@@ -16,15 +17,15 @@ const NAMESPACE: &str = "ingress-nginx";
 const LABELS: [(&str, &str); 2] =
     [("app.kubernetes.io/name", "ingress-nginx"), ("app.kubernetes.io/component", "controller")];
 
-/// It has nginx in it. Embedded clusters run that of this machine.
+/// An image with nginx. Embedded clusters run the host's nginx for it.
 const IMAGE: &str = "registry.k8s.io/ingress-nginx/controller:v1.13.2";
 
-/// It has Traefik in it. The image has another name than those that deployments run, for which there may be stand-ins.
+/// An image with Traefik. Its name differs from those that deployments use, which may have stand-ins.
 const TRAEFIK: &str = "ghcr.io/traefik/traefik:v3.6.7";
 
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
 
-/// Where the controller stands.
+/// The controller's namespace and labels.
 pub fn place() -> Place {
     let labels = LABELS.map(|(label, value)| (label.to_owned(), value.to_owned())).into();
     Place { namespace: NAMESPACE.to_owned(), labels }
@@ -33,13 +34,13 @@ pub fn place() -> Place {
 /// The proxy, while it runs.
 pub struct Proxy<'a> {
     guest: Guest<'a>,
-    /// What nginx has accepted and runs with.
+    /// The configuration that the proxy accepted and runs with.
     pub configuration: String,
     /// Whether its own errors look like answers of a Service, too.
     hides_errors: bool,
 }
 
-/// What a request came to.
+/// The response to a request through the proxy.
 #[derive(Debug, Deserialize)]
 pub struct Answer {
     pub status: u16,
@@ -47,7 +48,7 @@ pub struct Answer {
     upstream: Option<String>,
     /// Where nginx got the answer: the address of a pod where it chooses among them, else that of a Service.
     pub address: Option<String>,
-    /// Where the client is sent to instead.
+    /// The redirect target.
     pub location: Option<String>,
     /// What a client sends back as `Cookie`.
     pub cookie: Option<String>,
@@ -57,7 +58,7 @@ pub struct Answer {
     pub allow_methods: Option<String>,
 }
 
-/// What many requests at once came to.
+/// The result of a burst of concurrent requests.
 #[derive(Debug, Deserialize)]
 pub struct Burst {
     /// Refused by nginx itself.
@@ -84,7 +85,7 @@ impl<'a> Proxy<'a> {
     /// Starts it with that configuration.
     ///
     /// # Errors
-    /// What nginx says where it does not take the configuration, within the outer error: it could not be tried.
+    /// The outer error: nginx could not be run. The inner one: nginx's message if it rejects the configuration.
     pub async fn start(ctx: &'a ScenarioContext, configuration: String) -> Result<Result<Self, String>, Error> {
         let mut nginx = agent_pod::container("nginx", IMAGE);
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
@@ -125,21 +126,21 @@ impl<'a> Proxy<'a> {
         let proxy = Self { guest, configuration: settings, hides_errors: true };
         let why = match proxy.guest.is_up(STARTS_WITHIN, is_ready).await {
             Ok(true) => return Ok(proxy),
-            Ok(false) => Error::harness("the Traefik that asks the routes has ended"),
+            Ok(false) => Error::harness("the Traefik proxy for the routes has exited"),
             Err(late) => late,
         };
         proxy.remove().await?;
         Err(why)
     }
 
-    /// The last thing that nginx said of its configuration.
+    /// The last `[emerg]` message in nginx's log.
     async fn complaint(&self) -> Option<String> {
-        let said = self.guest.log("nginx").await?;
-        let line = said.lines().rev().find(|line| line.contains("[emerg]"))?;
+        let log = self.guest.log("nginx").await?;
+        let line = log.lines().rev().find(|line| line.contains("[emerg]"))?;
         Some(line.split_once("[emerg]")?.1.rsplit_once(" in /").map_or(line, |(what, _)| what).trim().to_owned())
     }
 
-    /// Asks for a URL, or opens a WebSocket there that is idle for so many seconds.
+    /// Requests a URL, or opens a WebSocket there and leaves it idle for `idle` seconds.
     ///
     /// # Errors
     /// Why there was no answer.
@@ -152,7 +153,7 @@ impl<'a> Proxy<'a> {
         Ok(Answer { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
 
-    /// Asks over plain HTTP, where [`Proxy::ask`] does what comes of a request over HTTPS.
+    /// Requests a URL over plain HTTP, whereas [`Proxy::ask`] simulates HTTPS.
     ///
     /// # Errors
     /// Why there was no answer.
@@ -160,7 +161,7 @@ impl<'a> Proxy<'a> {
         self.guest.ask((url, PLAIN_PORT), &[], Duration::ZERO).await
     }
 
-    /// Asks as a client that was there before and has these cookies.
+    /// Requests a URL as a returning client with these cookies.
     ///
     /// # Errors
     /// Why there was no answer.
@@ -168,7 +169,7 @@ impl<'a> Proxy<'a> {
         self.guest.ask((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
     }
 
-    /// Asks as a browser does on behalf of a page of that origin.
+    /// Sends a CORS preflight request for that origin.
     ///
     /// # Errors
     /// Why there was no answer.
@@ -185,10 +186,10 @@ impl<'a> Proxy<'a> {
         self.guest.agent(&["burst", url, &at, &count], Duration::ZERO).await
     }
 
-    /// Takes away what is ours.
+    /// Deletes the proxy's objects.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         self.guest.remove().await
     }

@@ -1,4 +1,4 @@
-//! Limits of the rate: what ingress-nginx makes of `limit-rps`, and whether a burst of requests meets the limit. Pure.
+//! Rate limits: how ingress-nginx interprets `limit-rps`, and whether a burst of requests hits the limit. Pure.
 
 use super::proxy::Burst;
 use super::table::{Annotations, Route};
@@ -6,21 +6,21 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::ingress::IngressMistake;
 use gauntlet_core::{Finding, Outcome};
 
-/// How many times the rate may come at once, where no annotation says so.
+/// The default of `limit-burst-multiplier`.
 const MULTIPLIER: u32 = 5;
 
-/// Taken for the rate where there is to be a limit and nobody says which.
+/// The rate to assume if a limit is intended but its value is not a number.
 const USUAL: u32 = 50;
 
-/// More than that one client does not send fast enough.
+/// The highest rate that one client can exceed.
 const HIGHEST: u32 = 100;
 
-/// Requests from one address.
+/// A rate limit per client address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limit {
-    /// Each second.
+    /// Requests per second.
     pub rate: u32,
-    /// Beyond the rate, at once.
+    /// Requests allowed at once beyond the rate.
     burst: u32,
 }
 
@@ -31,19 +31,19 @@ fn set(annotations: &Annotations) -> Option<Limit> {
     Some(Limit { rate, burst: rate.saturating_mul(number("limit-burst-multiplier").unwrap_or(MULTIPLIER)) })
 }
 
-/// The limit that is meant: a value that is no number is one, too.
+/// The intended limit; a non-numeric value also counts as one.
 pub fn wanted(annotations: &Annotations) -> Option<Limit> {
     let is_meant = annotations.get("limit-rps").is_some_and(|rate| rate != "0");
     is_meant.then(|| set(annotations).unwrap_or(Limit { rate: USUAL, burst: USUAL * MULTIPLIER }))
 }
 
-/// Why the controller overlooks the limit of an Ingress.
+/// Why the controller ignores the limit of an Ingress.
 pub fn mistake(deployed: &Annotations) -> Option<IngressMistake> {
     let rate = deployed.get("limit-rps").filter(|rate| rate.parse::<i64>().is_err())?;
     Some(IngressMistake::LimitNotNumber { limit: rate.clone() })
 }
 
-/// Why a limit keeps out clients that send so many requests each second from one address, as a contract says.
+/// The mistake if a limit would reject the contract's `load`, in requests per second from one address.
 pub fn too_strict(deployed: &Annotations, load: u32) -> Option<IngressMistake> {
     let refuses = |name: &str, seconds: u32| {
         let limit = deployed.get(name)?.parse::<u32>().ok().filter(|limit| *limit > 0)?;
@@ -67,7 +67,7 @@ fn name(route: &Route, limit: Limit) -> String {
     format!("{}-{}", route.ingress, limit.rate)
 }
 
-/// What counts the requests, for the configuration as a whole.
+/// The `limit_req_zone` directive, for the `http` block.
 pub fn zone(route: &Route) -> Option<String> {
     let limit = set(&route.annotations)?;
     let name = name(route, limit);
@@ -105,13 +105,13 @@ impl Limit {
         2 * (self.rate + self.burst)
     }
 
-    /// What became of so many requests.
+    /// The finding for a burst of `of` requests.
     pub fn seen(self, of: u32, sent: &Burst) -> Finding {
         let within_us = sent.ms.saturating_mul(1000);
         Finding::RateLimit { refused: sent.refused, of, within_us, per_second: self.rate }
     }
 
-    /// What [`Limit::above`] shows.
+    /// Judges a burst of [`Limit::above`] requests.
     pub fn judge(self, sent: &Burst) -> (Outcome, Finding) {
         let count = self.above();
         let allowed = u64::from(self.burst) + 1 + u64::from(self.rate) * sent.ms.div_ceil(1000);
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_with_a_unit_is_told_as_it_is_written() {
+    fn a_rate_with_a_unit_is_reported_verbatim() {
         let with_unit = IngressMistake::LimitNotNumber { limit: "10r/s".to_owned() };
         for (rate, expected) in [("10", None), ("0", None), ("10r/s", Some(with_unit))] {
             assert_eq!(mistake(&Annotations::from([("limit-rps".to_owned(), rate.to_owned())])), expected, "{rate}");

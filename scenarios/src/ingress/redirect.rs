@@ -7,7 +7,7 @@ use super::proxy::Answer;
 use super::table::{Annotations, Route, boolean, means_no};
 use gauntlet_core::ingress::IngressMistake;
 
-/// Either asks for it.
+/// Either annotation requests the redirect.
 pub const ANNOTATIONS: [&str; 2] = ["force-ssl-redirect", "ssl-redirect"];
 
 /// The directive of a location.
@@ -18,7 +18,7 @@ pub fn directive(route: &Route) -> Option<String> {
         .then(|| format!("      if ($server_port = {PLAIN_PORT}) {{ return 308 https://$host$request_uri; }}\n"))
 }
 
-/// Whether somebody asks for it. Where only the controller's default brings it, nobody has promised it.
+/// Whether an annotation requests the redirect. The controller's default alone is not a promise.
 pub fn is_wanted(wanted: &Annotations) -> bool {
     ANNOTATIONS.iter().any(|name| wanted.get(*name).is_some_and(|value| !means_no(value)))
 }

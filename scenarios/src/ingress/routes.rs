@@ -1,5 +1,6 @@
-//! `ingress.routes`: every route of every Ingress is asked through an nginx that stands where the cluster's controller does. A pod
-//! has to answer, and WebSockets have to stay open where the contract says so. Certificates and annotations have to do what they say.
+//! `ingress.routes`: every route of every Ingress is requested through an nginx in place of the cluster's controller. A
+//! pod must answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
+//! configured.
 
 use super::nginx::configuration;
 use super::proxy::{Answer, Proxy};
@@ -17,13 +18,13 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// Policies and names follow new pods with a delay.
+/// NetworkPolicies and DNS pick up new pods with a delay.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 /// Longer than proxies wait by default, in seconds.
 pub const IDLE: u64 = 65;
 
-/// After that no more connections are left silent, so that the scenario ends in time.
+/// No idle connection test starts after this, so that the scenario meets its deadline.
 const SILENCE_BEGINS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct IngressRoutes;
@@ -32,7 +33,7 @@ impl Scenario for IngressRoutes {
     fn info(&self) -> Info {
         Info {
             name: "ingress.routes",
-            summary: "every route of every Ingress is asked from where its controller stands: a pod answers",
+            summary: "every route of every Ingress is requested through a proxy in its controller's place: a pod answers",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
@@ -59,7 +60,7 @@ impl Scenario for IngressRoutes {
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
             ctx.remark(format!(
-                "not asked, since no pods of the deployment are behind their Services: {}",
+                "routes not tested, since no pods of the deployment are behind their Services: {}",
                 urls.join(", ")
             ));
         }
@@ -114,18 +115,19 @@ impl Scenario for IngressRoutes {
 fn check(ctx: &ScenarioContext, ingress: &str, name: &str) -> Check {
     let promised = ctx.deployment().ingresses().find(|promised| promised.name.value == ingress);
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
-    let check = ctx.check(name, promise.map_or(expectation::LEADS_IN.id, |promise| promise.as_str()));
+    let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(Subject::workload(ingress))
 }
 
-/// Why it says nothing of the real program that a pod answers: a route leads to a port on which only its stand-in is known to listen.
+/// Why an answer proves nothing about the real program: a route leads to a port on which only its stand-in is known to
+/// listen.
 pub fn undeclared(ctx: &ScenarioContext, routes: &[&Route]) -> Option<Finding> {
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
     let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;
     Some(Finding::not_observed(NotObserved::UndeclaredPorts { ports: vec![port.clone()] }))
 }
 
-/// Routes that lead to a Service and on which no pod answers, by address, and what there is instead.
+/// Routes with a backend on which no pod answers: the last error for each URL.
 pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
     let mut silent = BTreeMap::new();
     let led = routes.iter().filter(|route| route.backend.is_ok());
@@ -142,17 +144,19 @@ pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route])
     silent
 }
 
-/// What nginx means when it answers itself.
+/// Explains a status that nginx itself returned.
 fn reason(status: u16) -> String {
     match status {
-        404 => "no rule is for this address (404)".to_owned(),
+        404 => "no rule matches this URL (404)".to_owned(),
         502 => "its Service has no ready pods, or nothing listens on their port (502)".to_owned(),
-        504 => "connections time out, as where no NetworkPolicy admits the controller to that port (504)".to_owned(),
+        504 => {
+            "connections time out, e.g. because no NetworkPolicy admits the controller to that port (504)".to_owned()
+        }
         status => format!("status {status}"),
     }
 }
 
-/// Leaves WebSockets idle where clients do, and says whether there were any.
+/// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
 async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: &str, routes: &[&Route]) -> bool {
     let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress);
     let mut is_tried = false;

@@ -1,5 +1,5 @@
-//! What an Ingress asks of its controller beside the way to its pods: certificates, CORS and limits of the rate. What else its
-//! annotations promise is judged in `promises`.
+//! Checks Ingress settings other than routing: certificates, CORS and rate limits. Other annotations are judged in
+//! `promises`.
 
 use super::certificates::{self, Host};
 use super::cors;
@@ -7,7 +7,7 @@ use super::promises::Promises;
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
 use super::table::{ANNOTATIONS, Annotations, Route};
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
 use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, names, pattern};
@@ -18,13 +18,13 @@ use rustls::pki_types::UnixTime;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Requests that were sent before count for a while.
+/// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
 
 pub fn check(ctx: &ScenarioContext, ingress: &str, name: &str, is_promised: impl Fn(&Ingress) -> bool) -> Check {
     let mut promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress);
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
-    let check = ctx.check(name, promise.map_or(expectation::DOES_AS_SET.id, |promise| promise.as_str()));
+    let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(Subject::workload(ingress))
 }
 
@@ -62,7 +62,7 @@ pub async fn annotations(
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
         ctx.remark(format!(
-            "not judged: whether the limit of the Ingress {ingress} leaves room for its clients, since no endpoint of the contract \
+            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load, since no endpoint of the contract \
              has `requestsPerSecond` for its host"
         ));
     }
@@ -71,7 +71,7 @@ pub async fn annotations(
             ctx.record(limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
         Some(Limit { rate, .. }) => ctx.remark(format!(
-            "not judged: the limit of the Ingress {ingress}, since one client does not reach {rate} requests each second"
+            "not judged: the rate limit of the Ingress {ingress}, since one client cannot reach {rate} requests per second"
         )),
         None => {}
     }
@@ -85,7 +85,7 @@ fn load(ctx: &ScenarioContext, route: &Route) -> Option<u32> {
     rate::load(asked, route.host.as_deref()?)
 }
 
-/// What an Ingress has, and what a contract promises of it where that is something else.
+/// The annotations of an Ingress, overridden by the contract's where they do not match.
 fn wanted<'a>(deployed: &Annotations, promised: impl Iterator<Item = (&'a String, &'a String)>) -> Annotations {
     let mut wanted = deployed.clone();
     for (name, value) in promised {
@@ -97,7 +97,7 @@ fn wanted<'a>(deployed: &Annotations, promised: impl Iterator<Item = (&'a String
     wanted
 }
 
-/// Asks each host once for each origin.
+/// Sends one preflight per host and origin.
 pub async fn answers_preflights(
     proxy: &Proxy<'_>,
     check: &Check,
@@ -130,7 +130,7 @@ pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<IngressMistake>>) ->
     }
 }
 
-/// Stays below the limit first, and exceeds it then.
+/// Sends a burst below the rate limit, then one above it.
 pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, limit: Limit, url: &str) -> CheckResult {
     let count = limit.below();
     let look = async || match proxy.burst(url, count).await {
@@ -173,7 +173,7 @@ pub async fn certificates(ctx: &ScenarioContext) {
     }
 }
 
-/// Certificates that the run has made are those of a contract, or else say nothing.
+/// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
 fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
     let mut promised = deployment.ingresses().filter(|it| it.name.value == host.ingress && it.tls.is_some());
@@ -192,7 +192,7 @@ async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMista
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let mut mistakes = Vec::new();
     for name in &host.secrets {
-        let secret = api.get_opt(name).await.map_err(|error| format!("{name}: {}", said(&error)))?;
+        let secret = api.get_opt(name).await.map_err(|error| format!("{name}: {}", error_message(&error)))?;
         let secret = secret.ok_or_else(|| format!("{name}, which the manifests do not contain"))?;
         let data = secret.data.unwrap_or_default();
         let value = |key: &str| data.get(key).map(|value| value.0.as_slice());
@@ -209,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_promised_counts_where_an_ingress_has_something_else() {
+    fn promised_annotations_override_differing_ones() {
         let of = |pairs: &[(&str, &str)]| -> Annotations {
             pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
         };

@@ -5,7 +5,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Those of ingress-nginx, without what they begin with: `proxy-read-timeout`.
+/// Annotations of ingress-nginx without their prefix, such as `proxy-read-timeout`.
 pub type Annotations = BTreeMap<String, String>;
 
 /// One path of one Ingress.
@@ -19,7 +19,7 @@ pub struct Route {
     pub kind: PathKind,
     /// `name.namespace.svc:port`, or why it leads nowhere.
     pub backend: Result<String, MistakeKind>,
-    /// Whether its Service leads out of the deployment: to the name of a host, or to addresses that somebody wrote down.
+    /// Whether its Service points outside the deployment: an ExternalName, or manually managed endpoints.
     pub leads_out: bool,
     pub annotations: Annotations,
     /// The Secret with the credentials that clients need.
@@ -37,10 +37,10 @@ pub enum PathKind {
     Prefix,
 }
 
-/// What they begin with.
+/// The prefix of ingress-nginx annotations.
 pub const ANNOTATIONS: &str = "nginx.ingress.kubernetes.io/";
 
-/// What the controller takes for yes and no. Anything else counts as absent.
+/// Parses a boolean annotation as the controller does. Any other value counts as absent.
 pub fn boolean(annotations: &Annotations, name: &str) -> Option<bool> {
     match annotations.get(name)?.as_str() {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
@@ -49,12 +49,12 @@ pub fn boolean(annotations: &Annotations, name: &str) -> Option<bool> {
     }
 }
 
-/// Whether whoever wrote this meant no, also where the controller does not understand it.
+/// Whether the author meant false, even if the controller cannot parse the value.
 pub fn means_no(value: &str) -> bool {
     ["", "0", "f", "false", "no", "off"].contains(&value.to_lowercase().as_str())
 }
 
-/// Those of all Ingresses that lead to a Service.
+/// The routes of all Ingresses that lead to a Service.
 pub fn routes(objects: &[Value]) -> Vec<Route> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
@@ -116,7 +116,7 @@ fn address(manifests: &Manifests<'_>, namespace: &str, backend: &Value) -> Optio
 }
 
 impl Route {
-    /// An address that it is for. Of a pattern the part before anything that stands for something else.
+    /// A URL that matches the route. For a regular expression, the part before the first metacharacter.
     pub fn url(&self) -> String {
         let host = self.host.as_deref().unwrap_or("any.example").replacen("*.", "any.", 1);
         let path = self.plain_path();
@@ -124,7 +124,7 @@ impl Route {
         format!("http://{host}{path}")
     }
 
-    /// Its path up to the first character that may stand for something else.
+    /// The path up to the first regex metacharacter.
     pub fn plain_path(&self) -> &str {
         let plain = self.path.find(|c: char| "(.*+?[\\^$|".contains(c)).unwrap_or(self.path.len());
         &self.path[..plain]

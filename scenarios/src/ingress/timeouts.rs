@@ -1,6 +1,6 @@
-//! Times for which a proxy waits in silence: whether nginx has those that an Ingress names, on each route. Pure.
+//! Proxy timeouts: whether nginx has those that an Ingress sets, on each route. Pure.
 //!
-//! ingress-nginx takes a number of seconds without a unit, and overlooks everything else.
+//! ingress-nginx accepts a number of seconds without a unit, and ignores everything else.
 
 use super::table::Annotations;
 use gauntlet_core::ingress::IngressMistake;
@@ -17,16 +17,16 @@ fn named(wanted: &Annotations) -> impl Iterator<Item = (&'static str, &'static s
     TIMES.into_iter().filter_map(move |(name, directive)| Some((name, directive, wanted.get(name)?.as_str())))
 }
 
-/// Annotations that name a time.
+/// The timeout annotations that are set.
 pub fn annotations(wanted: &Annotations) -> Vec<&'static str> {
     named(wanted).map(|(name, ..)| name).collect()
 }
 
-/// What differs from the times that are wanted. `setting` is what nginx has for a directive on the route.
+/// The timeouts that differ from the wanted ones. `setting` returns nginx's value of a directive on the route.
 pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a str>) -> Vec<IngressMistake> {
     let differing = named(wanted).filter_map(|(name, directive, value)| {
         let found = setting(directive);
-        // What may be anything may be absent, too.
+        // A wildcard also matches an absent directive.
         let is_it =
             found.map_or(value == "*", |found| pattern::matches(value, found.strip_suffix('s').unwrap_or(found)));
         (!is_it).then(|| IngressMistake::OtherTimeout {
@@ -41,7 +41,7 @@ pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a s
 
 /// Whether a WebSocket may be silent for so many seconds. `setting` as for [`mistakes`].
 pub fn outlasts<'a>(seconds: u64, setting: impl Fn(&str) -> Option<&'a str>) -> bool {
-    // The time for sending counts only while something is under way.
+    // The send timeout applies only while data is being sent.
     let time = setting("proxy_read_timeout").and_then(|time| time.strip_suffix('s')?.parse::<u64>().ok());
     time.is_some_and(|time| time > seconds)
 }
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_borne_for_as_long_as_nginx_waits_for_the_pod() {
+    fn the_read_timeout_limits_idle_time() {
         for (read, expected) in [(Some("3600s"), true), (Some("60s"), false), (None, false)] {
             let setting = |name: &str| if name == "proxy_read_timeout" { read } else { Some("5s") };
             assert_eq!(outlasts(65, setting), expected, "{read:?}");

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// The ConfigMap, as the documentation of ingress-nginx installs it.
 const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
 
-/// What the controller offers where its ConfigMap does not say.
+/// The controller's default versions.
 const DEFAULT: &str = "TLSv1.2 TLSv1.3";
 
 /// The versions that the controller's ConfigMap sets; `None` where the manifests do not have it.
@@ -21,8 +21,8 @@ pub fn configured(objects: &[Value]) -> Option<String> {
     Some(found.object["data"]["ssl-protocols"].as_str().unwrap_or(DEFAULT).to_owned())
 }
 
-/// Whether clients get the versions that are wanted. Of a controller whose ConfigMap is somebody else's only the default is known, which
-/// proves nothing.
+/// Whether clients get the wanted versions. If the controller's ConfigMap is not in the manifests, only the default is
+/// known, which proves nothing.
 pub fn judge(wanted: &str, configured: Option<&str>) -> (Outcome, Finding) {
     let versions = |text: &str| text.split_whitespace().map(str::to_owned).collect::<BTreeSet<String>>();
     let found = configured.unwrap_or(DEFAULT);

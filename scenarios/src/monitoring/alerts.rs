@@ -1,4 +1,5 @@
-//! Alerts in a running Prometheus: none is on while nothing is wrong, and those about lost targets reach an Alertmanager.
+//! Alert checks against a running Prometheus: no alert is active on a healthy system, and target-down alerts reach an
+//! Alertmanager.
 
 use super::prometheus::{Prometheus, Side};
 use super::scrape::{Judge, SEEN_WITHIN};
@@ -13,28 +14,28 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// An alert that found no Alertmanager yet is sent again after a minute.
+/// An alert that could not reach an Alertmanager is resent after a minute.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
 
 impl Judge<'_> {
-    /// Those that are on while all is well.
+    /// Checks that no alert is active while the system is healthy.
     pub async fn silent_alerts(&self, prometheus: &Prometheus<'_>) -> Result<(), Error> {
         if self.monitoring.alerts.is_empty() {
             return Ok(());
         }
         let get = async |path: &str| prometheus.get(Side::Live, path).await;
         let asked = async || {
-            last_scrape(&get("targets?state=active").await?).ok_or_else(|| "one has not been asked".to_owned())
+            last_scrape(&get("targets?state=active").await?).ok_or_else(|| "a target has not been scraped".to_owned())
         };
         let harness = |late: TimedOut<String>| Error::harness(late.to_string());
         let scraped =
-            self.ctx.poll_until("Prometheus to ask every target", SEEN_WITHIN, asked).await.map_err(harness)?;
+            self.ctx.poll_until("Prometheus to scrape every target", SEEN_WITHIN, asked).await.map_err(harness)?;
         let evaluated = async || {
             let rules = get("rules?type=alert").await?;
             if is_evaluated_after(&rules, scraped) {
                 Ok(rules)
             } else {
-                Err("they have not seen every target".to_owned())
+                Err("not evaluated since every target was scraped".to_owned())
             }
         };
         let rules =
@@ -46,7 +47,7 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Those about lost targets, while there are none.
+    /// Checks that target-down alerts fire while all targets are unreachable.
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
         for alert in self.monitoring.alerts.iter().filter(|alert| is_about_targets(&alert.expression)) {
             let check = self.check(names::ALERT_FIRES, &alert.name);
@@ -58,7 +59,7 @@ impl Judge<'_> {
                     Some(severity) if severity == alert.severity => Ok(()),
                     // Another rule of the same name may follow.
                     Some(severity) => Err(format!("its severity is {}", other.get_or_init(|| severity.to_owned()))),
-                    None => Err(format!("it stays off: {}", alert.expression)),
+                    None => Err(format!("it does not fire: {}", alert.expression)),
                 }
             };
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
@@ -75,7 +76,7 @@ impl Judge<'_> {
     }
 }
 
-/// Whether an alert is off, by the `rules` that Prometheus has evaluated and the names of the `metrics` that it has.
+/// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`.
 fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
     let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
@@ -91,14 +92,14 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value) -> Chec
     }
 }
 
-/// When the last of all targets was asked; `None` while one has not been.
+/// The latest scrape time of all targets; `None` while any target has not been scraped.
 fn last_scrape(targets: &Value) -> Option<Timestamp> {
     let asked = |target: &Value| time(&target["lastScrape"]).filter(|_| target["health"] != "unknown");
     let times: Option<Vec<Timestamp>> = list(targets, "activeTargets").map(asked).collect();
     Some(times?.into_iter().max().unwrap_or(Timestamp::UNIX_EPOCH))
 }
 
-/// Whether every group of rules was evaluated after that time. Until then alerts are off, or on, for want of series.
+/// Whether every rule group was evaluated after that time. Until then, alert states reflect missing series.
 fn is_evaluated_after(rules: &Value, scraped: Timestamp) -> bool {
     list(rules, "groups").all(|group| time(&group["lastEvaluation"]).is_some_and(|evaluated| evaluated > scraped))
 }
@@ -107,19 +108,20 @@ fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
 }
 
-/// The severity with which the Alertmanager has the alert, and by which it would be routed: of several, the promised one.
+/// The alert's severity in the Alertmanager, which determines its routing. Prefers the promised one if there are
+/// several.
 fn severity<'a>(delivered: &'a Value, alert: &Alert) -> Option<&'a str> {
     let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
     let own = all.filter(|labels| labels["alertname"] == alert.name.as_str());
     own.map(|labels| labels["severity"].as_str().unwrap_or("none")).max_by_key(|severity| *severity == alert.severity)
 }
 
-/// What may be names of metrics in an expression.
+/// The tokens of an expression that may be metric names.
 pub fn words(expression: &str) -> impl Iterator<Item = &str> {
     expression.split(|c: char| !(c.is_alphanumeric() || c == '_' || c == ':'))
 }
 
-/// Whether an expression is about targets that answer or not.
+/// Whether an expression uses the `up` metric.
 pub fn is_about_targets(expression: &str) -> bool {
     words(expression).any(|word| word == "up")
 }
@@ -150,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_count_once_they_have_seen_every_target() {
+    fn rules_count_once_evaluated_after_every_scrape() {
         let (never, early, late) = ("0001-01-01T00:00:00Z", "2026-01-01T00:00:01.5Z", "2026-01-01T01:00:02+01:00");
         let target = |health: &str, at: &str| json!({"health": health, "lastScrape": at});
         assert_eq!(last_scrape(&json!({"activeTargets": [target("up", early), target("unknown", never)]})), None);
@@ -174,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn alerts_about_targets_are_told_by_their_expression() {
+    fn target_alerts_are_recognized_by_their_expression() {
         for (expression, expected) in [
             ("sum(up{service=\"web\"}) == 0", true),
             ("up == 0", true),

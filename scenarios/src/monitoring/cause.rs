@@ -1,11 +1,11 @@
-//! The cause of an alert as example series: those of the contract, or what follows from an expression that compares one metric
-//! with a number.
+//! Example series that trigger an alert: taken from the contract, or derived from an expression that compares one
+//! metric with a number.
 
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
 use std::collections::BTreeSet;
 
-/// A series that is as it should be, and then is not.
+/// A series with its healthy values and the values that trigger the alert.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Example {
     pub name: String,
@@ -39,7 +39,7 @@ fn derived(expression: &str) -> Option<Example> {
     }
     let (left, operator, right) = comparison(expression)?;
     let limit = number(right)?;
-    // Of a single series, these are the series itself.
+    // For a single series, these aggregations return the series itself.
     let value = argument(left, &["sum", "min", "max", "avg"]).unwrap_or(left);
     let (selector, (healthy, cause)) = match argument(value, &["rate", "irate", "increase"]) {
         Some(range) => (range.trim_end().strip_suffix(']')?.rsplit_once('[')?.0, growths(operator, limit)?),
@@ -48,7 +48,7 @@ fn derived(expression: &str) -> Option<Example> {
     Some(Example { name: series(selector)?, healthy, cause })
 }
 
-/// What is in the brackets of one of these functions, where the text is a single call of it. `by (…)` may follow its name.
+/// The argument, if the text is a single call of one of these functions. `by (…)` may follow the function name.
 fn argument<'a>(text: &'a str, functions: &[&str]) -> Option<&'a str> {
     let text = text.trim();
     let (function, rest) = text.split_at(text.find(|c: char| !c.is_alphanumeric() && c != '_')?);
@@ -60,7 +60,7 @@ fn argument<'a>(text: &'a str, functions: &[&str]) -> Option<&'a str> {
     (functions.contains(&function) && is_single).then_some(inner)
 }
 
-/// The characters that are in no string, each with its position and how many brackets are open after it.
+/// The characters outside string literals, each with its position and the bracket depth after it.
 fn outside_quotes(text: &str) -> impl Iterator<Item = (usize, char, i32)> {
     let mut quote: Option<char> = None;
     let (mut is_escaped, mut depth) = (false, 0_i32);
@@ -92,7 +92,7 @@ enum Operator {
     Below,
 }
 
-/// Longer ones come first.
+/// Longer operators come first.
 const OPERATORS: [(&str, Operator); 6] = [
     ("==", Operator::Equal),
     ("!=", Operator::NotEqual),
@@ -108,7 +108,7 @@ fn comparison(expression: &str) -> Option<(&str, Operator, &str)> {
     OPERATORS.iter().find_map(|(text, operator)| Some((left, *operator, rest.strip_prefix(text)?)))
 }
 
-/// A number, or a product of some: `10 * 1024 ^ 3`.
+/// Parses a number or a product, such as `10 * 1024 ^ 3`.
 fn number(text: &str) -> Option<f64> {
     let literal = |text: &str| text.trim().parse::<f64>().ok().filter(|number| number.is_finite());
     let factor = |text: &str| match text.split_once('^') {
@@ -118,7 +118,7 @@ fn number(text: &str) -> Option<f64> {
     text.split('*').map(factor).product()
 }
 
-/// A value for which the comparison is false, and one for which it is true: as close to each other as they can be told apart.
+/// Two close values: one for which the comparison is false, and one for which it is true.
 fn values(operator: Operator, limit: f64) -> (Course, Course) {
     let step = (limit.abs() / 1000.0).max(1.0);
     let (healthy, cause) = match operator {
@@ -132,7 +132,7 @@ fn values(operator: Operator, limit: f64) -> (Course, Course) {
     (Course::constant(healthy), Course::constant(cause))
 }
 
-/// The same for a counter's growth: it stands still, or grows faster than the limit. `None` if that makes no difference.
+/// Like `values`, for a counter: constant, or growing faster than the limit. `None` if both give the same result.
 fn growths(operator: Operator, limit: f64) -> Option<(Course, Course)> {
     let each_second = 2.0 * (limit.abs() + 1.0);
     let is_true = |growth: f64| match operator {
@@ -151,7 +151,7 @@ fn growths(operator: Operator, limit: f64) -> Option<(Course, Course)> {
     }
 }
 
-/// A series that a selector such as `up{job=~"shop|web", env!="test"}` finds.
+/// A series that matches a selector such as `up{job=~"shop|web", env!="test"}`.
 fn series(selector: &str) -> Option<String> {
     let selector = selector.trim();
     let (metric, matchers) = match selector.split_once('{') {
@@ -175,7 +175,7 @@ fn series(selector: &str) -> Option<String> {
         .then(|| if labels.is_empty() { metric.to_owned() } else { format!("{metric}{{{}}}", labels.join(",")) })
 }
 
-/// A label that a matcher accepts, or none where it accepts that. `None` outside: the pattern is not simple enough.
+/// A label that satisfies a matcher. `Some(None)` if an absent label does; `None` if the pattern is too complex.
 fn label(matcher: &str) -> Option<Option<String>> {
     let (name, rest) = matcher.split_at(matcher.find(['=', '!'])?);
     let (name, is_equal) = (name.trim(), !rest.starts_with('!'));
@@ -197,7 +197,7 @@ fn label(matcher: &str) -> Option<Option<String>> {
 mod tests {
     use super::*;
 
-    fn told(course: Course) -> String {
+    fn rendered(course: Course) -> String {
         match course {
             Course::Absent => "_".to_owned(),
             Course::Values { first, each_minute: 0.0 } => first.to_string(),
@@ -218,7 +218,7 @@ mod tests {
             ("kube_pod_status_phase{phase=\"Failed\"} > 0", "kube_pod_status_phase{phase=\"Failed\"} 0 1"),
         ] {
             let derived = derived(expression);
-            let seen = derived.map(|it| format!("{} {} {}", it.name, told(it.healthy), told(it.cause)));
+            let seen = derived.map(|it| format!("{} {} {}", it.name, rendered(it.healthy), rendered(it.cause)));
             assert_eq!(seen.as_deref(), Some(expected), "{expression}");
         }
     }
@@ -253,8 +253,8 @@ mod tests {
             silent_when: vec![series("busy 2"), series("paused 1")],
         };
         let seen = examples(&alert).unwrap();
-        let told: Vec<String> =
-            seen.iter().map(|it| format!("{} {} {}", it.name, told(it.healthy), told(it.cause))).collect();
-        assert_eq!(told, ["busy 2 2", "paused 1 _"]);
+        let rendered: Vec<String> =
+            seen.iter().map(|it| format!("{} {} {}", it.name, rendered(it.healthy), rendered(it.cause))).collect();
+        assert_eq!(rendered, ["busy 2 2", "paused 1 _"]);
     }
 }

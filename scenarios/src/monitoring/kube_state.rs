@@ -1,5 +1,5 @@
-//! The state of objects as metrics, under the names that kube-state-metrics gives them: alerts about pods and workloads have no other
-//! series. These are the metrics that alerts mostly use, at one moment. Pure.
+//! Object state as kube-state-metrics series, which alerts about pods and workloads depend on. A snapshot of the
+//! metrics that alerts use most. Pure.
 //!
 //! Names and labels: github.com/kubernetes/kube-state-metrics, `docs/metrics`.
 
@@ -11,12 +11,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const PHASES: [&str; 5] = ["Pending", "Running", "Succeeded", "Failed", "Unknown"];
 
-/// Lines of the text format by their metric, since those of one metric have to stand together.
+/// Lines of the Prometheus text format, grouped by metric as the format requires.
 #[derive(Default)]
 struct Series(BTreeMap<&'static str, String>);
 
 impl Series {
-    /// `of` is an object with the label for its name. Names of objects have no characters that would need escaping.
+    /// `of` is the label for the object's name, and the object. Object names never need escaping.
     fn add(&mut self, metric: &'static str, of: (&str, &impl ResourceExt), more: &[(&str, &str)], value: i32) {
         let (name, namespace) = (of.1.name_any(), of.1.namespace());
         let place = namespace.as_deref().map(|namespace| ("namespace", namespace));
@@ -72,8 +72,8 @@ fn is_in(object: &impl ResourceExt, namespaces: &BTreeSet<&str>) -> bool {
     object.namespace().is_some_and(|namespace| namespaces.contains(namespace.as_str()))
 }
 
-/// Those of the `wanted` metrics that are known here, of objects in these namespaces and in the text format of Prometheus. Pods that
-/// are neither ready nor done are left out: in the steady state they are what earlier faults have left, or jobs that begin.
+/// The supported `wanted` metrics for objects in these namespaces, in Prometheus text format. Pods that are neither
+/// ready nor succeeded are omitted: in the steady state they are leftovers of earlier faults, or starting jobs.
 pub fn metrics(snapshot: &Snapshot, namespaces: &BTreeSet<&str>, wanted: &BTreeSet<&str>) -> String {
     let mut series = Series::default();
     let is_done = |pod: &Pod| pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Succeeded"));
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn wanted_metrics_tell_of_the_objects_of_the_deployment() {
+    fn wanted_metrics_describe_the_objects_of_the_deployment() {
         for (metric, expected) in [
             ("kube_deployment_spec_replicas", &["{namespace=\"shop\",deployment=\"web\"} 3"][..]),
             ("kube_deployment_status_replicas_unavailable", &["{namespace=\"shop\",deployment=\"web\"} 0"]),

@@ -1,12 +1,12 @@
-//! What a Prometheus sees of the deployment: `monitoring.scrape`.
+//! Checks the deployment's monitoring with a Prometheus: `monitoring.scrape`.
 //!
 //! - `scrape`: the scenario
-//! - `alerts`: its checks of alerts
-//! - `targets`: from monitors to what Prometheus asks
+//! - `alerts`: alert checks
+//! - `targets`: translates monitors into scrape targets
 //! - `kube_state`: the state of objects as metrics
-//! - `prometheus`: one of ours, where that of the cluster stands, and what it says
+//! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API
 //! - `cause`: example series under which an alert has to fire
-//! - `waits`: `promtool` replays them with the deployed rules
+//! - `waits`: replays those series against the deployed rules with `promtool`
 
 mod alerts;
 mod cause;

@@ -1,5 +1,5 @@
-//! A Prometheus of ours, where that of the cluster stands, and a second one that finds none of its targets and tells an
-//! Alertmanager of it.
+//! A harness Prometheus placed where the cluster's would run, and a second one whose targets are all unreachable and
+//! which sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
 use crate::workload::guest::{Guest, Place};
@@ -10,26 +10,26 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Embedded clusters run that of this machine.
+/// Embedded clusters run the locally installed Prometheus instead.
 const IMAGE: &str = "quay.io/prometheus/prometheus:v2.55.1";
 
 const ALERTMANAGER_IMAGE: &str = "quay.io/prometheus/alertmanager:v0.27.0";
 
 const ALERTMANAGER_PORT: u16 = 9093;
 
-/// Where the state of objects is served.
+/// The port that serves the object state metrics.
 const STATE_PORT: u16 = 9092;
 
 const STARTS_WITHIN: Duration = Duration::from_secs(120);
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
-/// Which of the two is asked.
+/// Selects one of the two Prometheus instances.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Side {
-    /// It finds the targets as they are.
+    /// Scrapes the real targets.
     Live,
-    /// It finds none.
+    /// All of its targets are unreachable.
     Gone,
 }
 
@@ -49,14 +49,14 @@ impl Side {
     }
 }
 
-/// What they work with.
+/// Configuration of both Prometheus instances.
 pub struct Settings {
     pub targets: Vec<Target>,
-    /// The content of a file of rules.
+    /// The content of the rule file.
     pub rules: Value,
-    /// Metrics of the state of objects, in the text format. Where there are none, nothing serves them.
+    /// Object state metrics in text format. If empty, no container serves them.
     pub state: String,
-    /// Whether the second one and its Alertmanager run.
+    /// Whether the second Prometheus and its Alertmanager run.
     pub loses_targets: bool,
 }
 
@@ -83,7 +83,7 @@ impl Settings {
             "gone.json": gone.to_string(),
             "rules.json": self.rules.to_string(),
             "state.txt": self.state,
-            "alertmanager.json": json!({"route": {"receiver": "nobody"}, "receivers": [{"name": "nobody"}]}).to_string(),
+            "alertmanager.json": json!({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}).to_string(),
         })
     }
 
@@ -95,7 +95,7 @@ impl Settings {
             "--config.file=/settings/alertmanager.json",
             "--storage.path=/tmp/alerts",
             format!("--web.listen-address=127.0.0.1:{ALERTMANAGER_PORT}"),
-            // It has no peers.
+            // Disables clustering.
             "--cluster.listen-address=",
         ]);
         let others = [(!self.state.is_empty()).then_some(state), self.loses_targets.then_some(alertmanager)];
@@ -109,25 +109,25 @@ pub struct Prometheus<'a> {
 }
 
 impl<'a> Prometheus<'a> {
-    /// Starts them in that place.
+    /// Starts the Prometheus pod at `place`.
     ///
     /// # Errors
-    /// What Prometheus says where it does not take the rules, within the outer error: it could not be tried.
+    /// Inner error: Prometheus rejected the rules, with its message. Outer error: it could not be run.
     pub async fn start(
         ctx: &'a ScenarioContext,
         place: Place,
         settings: &Settings,
     ) -> Result<Result<Self, String>, Error> {
-        // Nothing listens there: no Service of the deployment sends anything to a pod that is never ready.
+        // Nothing listens on this port, so the pod is never ready and none of the deployment's Services routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let containers = settings.containers(ctx.cluster().agent_image());
         let prometheus = Self { ctx, guest: Guest::start(ctx, place, settings.files(), containers, never).await? };
         match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
-            Err(error) => match prometheus.complaint().await {
-                Some(complaint) => {
+            Err(error) => match prometheus.rule_error().await {
+                Some(rule_error) => {
                     prometheus.remove().await?;
-                    Ok(Err(complaint))
+                    Ok(Err(rule_error))
                 }
                 None => Err(error),
             },
@@ -153,25 +153,25 @@ impl<'a> Prometheus<'a> {
         answered.map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// The first thing that it said of its rules.
-    async fn complaint(&self) -> Option<String> {
-        let said = self.guest.log(Side::Live.name()).await?;
-        let line = said.lines().find(|line| line.contains("level=error") && line.contains("err="))?;
+    /// The first error that Prometheus logged about its rules.
+    async fn rule_error(&self) -> Option<String> {
+        let log = self.guest.log(Side::Live.name()).await?;
+        let line = log.lines().find(|line| line.contains("level=error") && line.contains("err="))?;
         Some(line.split_once("err=")?.1.trim_matches('"').to_owned())
     }
 
-    /// What its API answers: `data`.
+    /// The `data` field of a Prometheus API response.
     ///
     /// # Errors
-    /// It did not answer.
+    /// The request failed.
     pub async fn get(&self, side: Side, path: &str) -> Result<Value, String> {
         Ok(self.ask(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
     }
 
-    /// The alerts that the Alertmanager has got, as its API lists them.
+    /// The alerts that the Alertmanager has received, as its API lists them.
     ///
     /// # Errors
-    /// It did not answer.
+    /// The request failed.
     pub async fn delivered(&self) -> Result<Value, String> {
         self.ask("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
     }
@@ -181,10 +181,10 @@ impl<'a> Prometheus<'a> {
         serde_json::from_str(answer["body"].as_str().unwrap_or_default()).map_err(|error| error.to_string())
     }
 
-    /// Takes away what is ours.
+    /// Deletes the objects created for this Prometheus.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         self.guest.remove().await
     }

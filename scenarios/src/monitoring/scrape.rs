@@ -1,6 +1,7 @@
-//! `monitoring.scrape`: a Prometheus follows the monitors of the deployment. Every target has to answer with metrics, those that are
-//! promised among them; no alert may be on while nothing is wrong, and those about lost targets have to reach an Alertmanager when all
-//! are gone. Each has to fire once its cause has lasted as long as promised, which is replayed.
+//! `monitoring.scrape`: a Prometheus scrapes the targets of the deployment's monitors. Every target must serve metrics,
+//! including the promised ones. No alert may be active on a healthy system, and target-down alerts must reach an
+//! Alertmanager when all targets are unreachable. A replay checks that each alert fires once its cause has lasted the
+//! promised time.
 
 use super::alerts::{is_about_targets, words};
 use super::prometheus::{Prometheus, Settings, Side};
@@ -29,7 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// Targets are asked and rules evaluated every 5 s; policies follow a new pod with a delay.
+/// Targets are scraped and rules evaluated every 5 s; network policies apply to a new pod with a delay.
 pub(super) const SEEN_WITHIN: Duration = Duration::from_secs(45);
 
 pub struct MonitoringScrape;
@@ -38,7 +39,7 @@ impl Scenario for MonitoringScrape {
     fn info(&self) -> Info {
         Info {
             name: "monitoring.scrape",
-            summary: "a Prometheus follows the monitors: targets and metrics are there, alerts are on when they should be",
+            summary: "a Prometheus scrapes the monitors' targets: metrics exist, and alerts fire only when they should",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
@@ -63,9 +64,9 @@ impl Scenario for MonitoringScrape {
         let judge = Judge { ctx, monitoring };
         let prometheus = match Prometheus::start(ctx, place, &settings).await? {
             Ok(prometheus) => prometheus,
-            Err(complaint) => {
+            Err(rule_error) => {
                 for alert in &monitoring.alerts {
-                    ctx.record(judge.check(names::ALERT_SILENT, &alert.name).broken(Finding::message(&complaint)));
+                    ctx.record(judge.check(names::ALERT_SILENT, &alert.name).broken(Finding::message(&rule_error)));
                 }
                 return Ok(());
             }
@@ -89,7 +90,7 @@ impl Scenario for MonitoringScrape {
     }
 }
 
-/// What our Prometheus needs to see the deployment as it runs just now.
+/// The harness Prometheus's configuration for the deployment's current state.
 async fn settings(ctx: &ScenarioContext, monitoring: &Monitoring, rules: &Value) -> Result<Settings, Error> {
     let slices: Api<EndpointSlice> = Api::all(ctx.access().client.clone());
     let slices = slices.list(&ListParams::default()).await.with_context(|| "cannot list EndpointSlices")?;
@@ -120,7 +121,7 @@ fn place(deployment: Deployment<'_>, monitoring: &Monitoring) -> Place {
     match (workload, peer) {
         (Some(workload), _) => Place { namespace: workload.namespace.value.clone(), labels: workload.labels.clone() },
         (None, Some(peer)) => Place { namespace: peer.namespace.clone(), labels: peer.labels.clone() },
-        // Where most clusters have it.
+        // The usual namespace.
         (None, None) => Place { namespace: "monitoring".to_owned(), labels: Labels::new() },
     }
 }
@@ -138,7 +139,7 @@ impl Judge<'_> {
 
     async fn targets(&self, prometheus: &Prometheus<'_>) {
         for target in &self.monitoring.targets {
-            // On a busy machine some answer too late now and then, so that each has to be seen only once.
+            // On a busy machine scrapes time out occasionally, so one success per target is enough.
             let answered = Mutex::new(BTreeSet::new());
             let look = async || {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
@@ -197,7 +198,8 @@ fn is_of(series: &str, metric: &str) -> bool {
     series.strip_prefix(metric).is_some_and(|rest| ["", "_bucket", "_sum", "_count", "_total"].contains(&rest))
 }
 
-/// The targets of a monitor that do not answer with metrics and never have, and why. One that has no target at all is its own.
+/// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
+/// itself.
 fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
     let is_of_monitor = |target: &&Value| {
         let pool = target["scrapePool"].as_str().unwrap_or_default();
@@ -205,19 +207,19 @@ fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BT
     };
     let targets: Vec<&Value> = list(seen, "activeTargets").filter(is_of_monitor).collect();
     if targets.is_empty() {
-        return [(monitor.to_owned(), "it leads to no pod".to_owned())].into();
+        return [(monitor.to_owned(), "it selects no pod".to_owned())].into();
     }
     let mut silent = BTreeMap::new();
     for target in targets {
         let labels = &target["labels"];
         let name = labels["pod"].as_str().filter(|pod| !pod.is_empty()).or(labels["instance"].as_str());
         let name = name.unwrap_or_default().to_owned();
-        // A pod may have several, each in a pool of its own.
+        // A pod may have several targets, each in its own pool.
         let asked = format!("{} {name}", target["scrapePool"]);
         if target["health"] == "up" {
             answered.insert(asked);
         } else if !answered.contains(&asked) {
-            let why = target["lastError"].as_str().filter(|error| !error.is_empty()).unwrap_or("not asked yet");
+            let why = target["lastError"].as_str().filter(|error| !error.is_empty()).unwrap_or("not scraped yet");
             silent.insert(name, why.to_owned());
         }
     }
@@ -240,8 +242,8 @@ mod tests {
         let one = |name: &str, why: &str| BTreeMap::from([(name.to_owned(), why.to_owned())]);
         let unscraped = |monitor| unscraped(&seen, monitor, &mut BTreeSet::new());
         assert_eq!(unscraped("web"), one("web-2", "connection refused"));
-        assert_eq!(unscraped("web-db"), one("db-1", "not asked yet"));
-        assert_eq!(unscraped("other"), one("other", "it leads to no pod"));
+        assert_eq!(unscraped("web-db"), one("db-1", "not scraped yet"));
+        assert_eq!(unscraped("other"), one("other", "it selects no pod"));
     }
 
     #[test]

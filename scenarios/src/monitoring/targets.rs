@@ -1,5 +1,5 @@
-//! From ServiceMonitors, PodMonitors and PrometheusRules to the configuration of a Prometheus, as the Prometheus Operator makes it.
-//! And from annotations of pods, as the usual configuration without an operator does. Pure.
+//! Builds Prometheus configuration from ServiceMonitors, PodMonitors and PrometheusRules, as the Prometheus Operator
+//! does, and from pod annotations, as the usual configuration without an operator does. Pure.
 //!
 //! `relabelings` of monitors are not applied: they use the labels of Kubernetes' service discovery, which static targets lack.
 
@@ -13,29 +13,29 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Short, so that nobody waits for minutes to see what a monitor comes to.
+/// Short, so that scrape results are available within seconds.
 const INTERVAL: &str = "5s";
 
-/// An address that Prometheus asks, with the labels that its metrics get.
+/// An address that Prometheus scrapes, with the labels added to its metrics.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Target {
-    /// The name of the `ServiceMonitor` or `PodMonitor` that leads there, or else that of the target in the contract.
+    /// The name of the `ServiceMonitor` or `PodMonitor` that selects it, or else the target's name in the contract.
     pub monitor: String,
     pub address: String,
     pub path: String,
     pub scheme: String,
     pub labels: BTreeMap<String, String>,
-    /// What changes or drops its samples, as `metric_relabel_configs` of Prometheus.
+    /// Rules that change or drop its samples, as Prometheus's `metric_relabel_configs`.
     pub metric_relabelings: Vec<Value>,
 }
 
-/// What runs just now, and what leads there.
+/// The current pods and EndpointSlices.
 pub struct Live<'a> {
     pub slices: &'a [EndpointSlice],
     pub pods: &'a [Arc<Pod>],
 }
 
-/// What the monitors of these objects lead to.
+/// The targets selected by the monitors among these objects.
 pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
     let manifests = Manifest::rendered(objects);
     let of_kind = |kind: &'static str| manifests.iter().filter(move |manifest| manifest.kind() == kind);
@@ -62,7 +62,7 @@ fn labels(object: &Value) -> BTreeMap<&str, &str> {
     labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))).collect()
 }
 
-/// Without a selector of namespaces only the monitor's own is looked at.
+/// Whether a monitor selects an object. Without a namespace selector, only the monitor's own namespace matches.
 fn is_selected(monitor: &Manifest, namespace: &str, labels: &BTreeMap<&str, &str>) -> bool {
     let spec = &monitor.object["spec"];
     let mut named = list(&spec["namespaceSelector"], "matchNames").peekable();
@@ -86,7 +86,7 @@ fn target(monitor: &Manifest, endpoint: &Value, address: String, labels: &[(&str
     }
 }
 
-/// A `RelabelConfig` of the operator with the names that its fields have for Prometheus.
+/// Converts the operator's `RelabelConfig` to Prometheus's field names.
 fn relabel_config(rule: &Value) -> Value {
     let field = |(name, value): (&String, &Value)| match name.as_str() {
         "sourceLabels" => ("source_labels".to_owned(), value.clone()),
@@ -147,7 +147,7 @@ fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     endpoints.filter_map(of_endpoint).collect()
 }
 
-/// What is asked of a pod of a promised target that has no monitor.
+/// The scrape targets on a pod of a promised target that has no monitor.
 pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
     let Some(address) = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) else { return vec![] };
     let annotation = |name: &str| pod.annotations().get(&format!("prometheus.io/{name}")).map(String::as_str);
@@ -157,7 +157,7 @@ pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
             let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
             let declared = containers.flat_map(|container| container.ports.iter().flatten());
             let declared = declared.map(|port| port.container_port.to_string());
-            // Only a number takes the place of the ports that the pod declares.
+            // Only a numeric annotation overrides the pod's declared ports.
             let named = annotation("port").filter(|port| port.parse::<u16>().is_ok());
             let ports = named.map_or_else(|| declared.collect(), |port| vec![port.to_owned()]);
             let scheme = annotation("scheme").filter(|scheme| *scheme == "https");
@@ -178,7 +178,7 @@ pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
     ports.iter().map(target).collect()
 }
 
-/// The configuration of a Prometheus that asks these targets and reads the rules of that file. JSON is YAML.
+/// A Prometheus configuration that scrapes these targets and loads that rule file. JSON is valid YAML.
 pub fn configuration(targets: &[Target], rules: &str) -> Value {
     let scrapes = targets.iter().enumerate().map(|(number, target)| {
         json!({
@@ -194,9 +194,9 @@ pub fn configuration(targets: &[Target], rules: &str) -> Value {
     json!({"global": global, "rule_files": [rules], "scrape_configs": scrapes.collect::<Vec<Value>>()})
 }
 
-/// The same targets, with nobody there.
+/// Copies of the targets with unreachable addresses.
 pub fn gone(targets: &[Target]) -> Vec<Target> {
-    // The port for discarding what comes, on which nothing listens in a pod of ours. Equal addresses are one target.
+    // The discard port, on which nothing listens in a harness pod. Addresses must differ, or the targets are merged.
     let numbered = targets.iter().zip(1..);
     numbered
         .map(|(target, n)| Target { address: format!("127.0.{}.{}:9", n / 250, n % 250 + 1), ..target.clone() })
@@ -211,7 +211,7 @@ pub fn rules(objects: &[Value]) -> Value {
         list(&rule["spec"], "groups").map(move |group| {
             let mut group = group.clone();
             group["name"] = format!("{name}/{}", group["name"].as_str().unwrap_or_default()).into();
-            // Those of the operator mean nothing to Prometheus.
+            // Prometheus does not know the operator's fields.
             group.as_object_mut().into_iter().for_each(|group| drop(group.remove("partial_response_strategy")));
             group
         })
@@ -219,8 +219,8 @@ pub fn rules(objects: &[Value]) -> Value {
     json!({"groups": groups.collect::<Vec<Value>>()})
 }
 
-/// The same rules, evaluated as often as our Prometheus asks its targets, and firing at once: how long they wait is judged by
-/// replaying them.
+/// The rules without `interval` and `for`, so that they are evaluated at the scrape interval and fire immediately. The
+/// `for` duration is checked by replay.
 pub fn without_waiting(rules: &Value) -> Value {
     let mut rules = rules.clone();
     for group in rules["groups"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
@@ -237,7 +237,7 @@ mod tests {
     use serde_json::from_value;
 
     #[test]
-    fn a_monitor_leads_to_every_pod_behind_the_services_that_it_selects() {
+    fn a_monitor_targets_every_pod_behind_the_selected_services() {
         let service = |name: &str, namespace: &str| json!({"kind": "Service", "metadata": {"name": name, "namespace": namespace, "labels": {"app": "web"}}});
         let slice = |service: &str, port: &str| {
             let endpoint = json!({"addresses": ["10.0.0.1"], "targetRef": {"name": "web-0"}, "conditions": {}});
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_monitor_does_to_metrics_is_done_by_prometheus() {
+    fn metric_relabelings_are_passed_to_prometheus() {
         let rule = json!({"sourceLabels": ["__name__"], "regex": "go_.*", "targetLabel": "of", "action": "replace"});
         let spec = json!({"selector": {}, "podMetricsEndpoints": [{"port": "metrics", "metricRelabelings": [rule]}]});
         let monitor = json!({"kind": "PodMonitor", "metadata": {"name": "m", "namespace": "shop"}, "spec": spec});
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn pods_without_a_monitor_are_asked_as_they_or_the_contract_say() {
+    fn pods_without_a_monitor_are_scraped_by_annotations_or_contract() {
         let scrape =
             |name: &str, value: &str| json!({"prometheus.io/scrape": "true", format!("prometheus.io/{name}"): value});
         for (found_by, annotations, expected) in [

@@ -1,5 +1,5 @@
-//! Whether an alert waits as long as promised: `promtool` replays its cause in a moment, with the deployed rules. It needs no
-//! cluster, so it runs on this machine.
+//! Checks an alert's `for` duration: `promtool` replays its cause in simulated time against the deployed rules. It
+//! needs no cluster, so it runs on this machine.
 
 use super::cause::{Example, examples};
 use gauntlet_cluster::host::programs;
@@ -18,16 +18,16 @@ use std::time::Duration;
 /// Replaying a day takes a second.
 const REPLAYED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Seconds from one value of a series to the next: as many as short ranges such as `[1m]` need.
+/// Seconds between samples: frequent enough for short ranges such as `[1m]`.
 const SAMPLED_EVERY: u64 = 15;
 
-/// Seconds from one evaluation to the next where the rules do not say it.
+/// Default evaluation interval in seconds.
 const EVALUATED_EVERY: u64 = 60;
 
-/// How many seconds late an alert may be: rules are evaluated now and then.
+/// How many seconds late an alert may fire, since rules are evaluated periodically.
 const LATE: u64 = 300;
 
-/// What `promtool` is asked, by a comment in each question: its answers repeat them.
+/// Comments that mark each query; `promtool` repeats them in its output.
 const SILENT: &str = "# silent while all is well";
 const WAITS: &str = "# waits";
 const FIRES: &str = "# fires";
@@ -35,7 +35,7 @@ const FIRES: &str = "# fires";
 /// Judges one alert with the rules of the deployment.
 ///
 /// # Errors
-/// The files for `promtool` cannot be written, or it does not start or end.
+/// The files for `promtool` cannot be written, or it does not start or exit.
 pub async fn judge(check: &Check, alert: &Alert, rules: &Value) -> Result<CheckResult, Error> {
     let Some(examples) = examples(alert) else {
         return Ok(check.unknown(Finding::not_observed(NotObserved::UnknownCause)));
@@ -50,7 +50,7 @@ pub async fn judge(check: &Check, alert: &Alert, rules: &Value) -> Result<CheckR
         std::fs::write(&path, content.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
     }
     let output = replay(&promtool, folder.path()).await?;
-    let text = [output.stdout, output.stderr].map(|said| String::from_utf8_lossy(&said).into_owned()).concat();
+    let text = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     Ok(result(check, alert, &times, output.status.success(), &text))
 }
 
@@ -59,20 +59,20 @@ async fn replay(promtool: &Path, folder: &Path) -> Result<Output, Error> {
     command.args(["test", "rules", "test.json"]).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
     let ended = tokio::time::timeout(REPLAYED_WITHIN, command.output()).await;
     let ended = ended.map_err(|_| {
-        Error::harness(format!("promtool did not end within {}", HumanDuration(REPLAYED_WITHIN).in_words()))
+        Error::harness(format!("promtool did not exit within {}", HumanDuration(REPLAYED_WITHIN).in_words()))
     })?;
     ended.with_context(|| format!("cannot run {}", promtool.display()))
 }
 
-/// Moments of the replay, in seconds from its beginning.
+/// Points in the replay, in seconds from its start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Times {
     evaluated_every: u64,
-    /// The cause begins. Before, all was well for longer than the alert waits.
+    /// When the cause starts. The healthy period before it is longer than the alert's `for`.
     cause: u64,
-    /// Until then it may not fire.
+    /// The alert must not fire before this time.
     waited: u64,
-    /// By then it has to.
+    /// The alert must have fired by this time.
     deadline: u64,
 }
 
@@ -89,13 +89,13 @@ impl Times {
     }
 }
 
-/// The longest time over which an expression looks back, in seconds: `rate(errors[5m])` notices its cause bit by bit.
+/// The longest range in an expression, in seconds: `rate(errors[5m])` reacts to its cause gradually.
 fn longest_range(expression: &str) -> u64 {
     let ranges = expression.split('[').skip(1).filter_map(|rest| seconds(rest.split([']', ':']).next()?.trim()));
     ranges.max().unwrap_or_default()
 }
 
-/// A length of time as Prometheus writes it, which knows days and weeks, too.
+/// Parses a Prometheus duration, which may also be in days or weeks.
 fn seconds(text: &str) -> Option<u64> {
     let of = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
     match (text.strip_suffix('d'), text.strip_suffix('w')) {
@@ -105,7 +105,7 @@ fn seconds(text: &str) -> Option<u64> {
     }
 }
 
-/// The file for `promtool test rules`. JSON is YAML.
+/// The file for `promtool test rules`. JSON is valid YAML.
 fn test_file(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
     let series = examples.iter().map(|example| {
         let healthy = values(example.healthy, times.cause / SAMPLED_EVERY);
@@ -113,7 +113,7 @@ fn test_file(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
         json!({"series": example.name, "values": format!("{healthy} {cause}")})
     });
     let fired = format!("ALERTS{{alertname={:?},alertstate=\"firing\",severity={:?}}}", alert.name, alert.severity);
-    // Whether it has ever fired until then.
+    // Queries whether the alert has fired at any time up to `until`.
     let question = |name: &str, until: u64, expected: Value| {
         let expression = format!("count(max_over_time({fired}[{until}s])) > bool 0 {name}");
         json!({"expr": expression, "eval_time": format!("{until}s"), "exp_samples": expected})
@@ -133,19 +133,19 @@ fn test_file(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
     })
 }
 
-/// So many values, in the notation of `promtool`. `stale` ends a series at once.
+/// `count` values in `promtool` notation. `stale` ends a series immediately.
 fn values(course: Course, count: u64) -> String {
     let more = count.saturating_sub(1).max(1);
     match course {
         Course::Absent => format!("stale _x{more}"),
         Course::Values { first, each_minute } => {
-            // In this notation the first value comes on top.
+            // In this notation the count excludes the first value.
             format!("{first}{:+}x{more}", each_minute * SAMPLED_EVERY as f64 / 60.0)
         }
     }
 }
 
-/// What the answer of `promtool` says of the alert.
+/// Turns the output of `promtool` into the check's result.
 fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &str) -> CheckResult {
     let failed = |question: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(question));
     let promised_us = alert.lasting.0.as_secs() * 1_000_000;
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn all_is_well_for_longer_than_the_alert_waits_and_then_its_cause_lasts() {
+    fn replay_is_healthy_for_longer_than_the_alert_waits_before_the_cause() {
         let times = |evaluated_every, cause, waited, deadline| Times { evaluated_every, cause, waited, deadline };
         for (expression, lasting, interval, expected) in [
             ("up == 0", 300, None, times(60, 420, 720, 1020)),
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn the_answer_of_promtool_says_what_is_wrong() {
+    fn promtool_output_determines_the_finding() {
         let failed = |question: &str| {
             format!(
                 "  FAILED:\n    expr: \"count(x) > bool 0 {question}\", time: 7m,\n        exp: nil\n        got: {{}} 1E+00\n"

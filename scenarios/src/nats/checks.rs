@@ -1,5 +1,5 @@
-//! What is checked alike after every loss: that clients are served again in time, that the replicas are current, and that
-//! nothing else was restarted.
+//! Checks shared by all NATS scenarios: clients are served again in time, replicas are current, and nothing else was
+//! restarted.
 
 use super::members::Members;
 use super::peers::Answer;
@@ -15,16 +15,16 @@ use gauntlet_core::{Error, Finding, Metric, Situation, Subject, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
-/// A time in which clients were or should have been served, in microseconds since 1970.
+/// A period in which clients should be served, in microseconds since 1970.
 #[derive(Debug, Clone)]
 pub struct Window {
-    /// What it is the time after.
+    /// The event that starts the period.
     pub situation: Situation,
     pub from_us: u64,
     pub to_us: u64,
-    /// What the store's own clients are owed.
+    /// The longest unavailability allowed for the store's own clients.
     pub budget: Duration,
-    /// When a consumer's leader may have confirmed what its peers never learned of.
+    /// When a consumer's leader may have confirmed acks that it never replicated.
     pub unsure: Option<TimeWindow>,
 }
 
@@ -39,7 +39,7 @@ pub(super) async fn stream_replicas(
 ) -> Result<Answer, Error> {
     let answer = await_current(ctx, jetstream, fleet, AT_WORK_WITHIN).await;
     let answer =
-        answer.map_err(|late| Error::harness(format!("the streams are not in order before the fault: {late}")))?;
+        answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
     let (expected, streams) = (jetstream.replicas, answer.replicas(jetstream.streams));
     let is_kept = streams.values().all(|replicas| *replicas == Some(expected));
     let check = ctx.check(names::STREAM_REPLICAS, jetstream.durability()).about(Subject::store(jetstream.name()));
@@ -48,12 +48,12 @@ pub(super) async fn stream_replicas(
     Ok(answer)
 }
 
-/// What the peers say of themselves.
+/// Queries the peers for their state.
 pub(super) async fn ask(jetstream: JetStream<'_>, fleet: &Fleet<'_>) -> Result<Answer, String> {
     fleet.ask(jetstream.name(), "peers").await.and_then(|text| Answer::parse(&text))
 }
 
-/// Waits until every stream and consumer has a leader and all its replicas are current, as their live leaders say.
+/// Waits until every stream and consumer has a live leader that reports all replicas as current.
 async fn await_current(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -70,7 +70,7 @@ async fn await_current(
     ctx.poll_until("every replica of every stream to be current", within, look).await
 }
 
-/// Checks that all replicas are current again in time, and the system in its steady state. Whether they are.
+/// Checks that all replicas become current in time, and the steady state. Returns whether the replicas did.
 pub(super) async fn recovery(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -92,7 +92,7 @@ pub(super) async fn recovery(
     current.is_ok()
 }
 
-/// Checks that publishers, the consumer and everybody else who relies on the store were served again in time.
+/// Checks that publishers, the consumer and all other clients that depend on the store were served again in time.
 pub(super) fn await_service(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -135,12 +135,12 @@ pub(super) fn survivors(
     ctx.record(if is_kept { check.held(finding) } else { check.broken(finding).at(at_ms) });
 }
 
-/// Checks everything that the clients recorded: what was acknowledged is there once and in order, and the consumer went on
-/// where it was, but for what its leader confirmed when it was lost or alone.
+/// Checks the client histories: acknowledged messages are stored once and in order, and the consumer resumed from its
+/// position, except for acks that its leader confirmed while being lost or isolated.
 pub(super) fn histories(ctx: &ScenarioContext, jetstream: JetStream<'_>, histories: &Histories, windows: &[Window]) {
     let unsure: Vec<TimeWindow> = windows.iter().filter_map(|window| window.unsure).collect();
     checks::consumer(ctx, histories, jetstream.name(), &unsure, jetstream.durability());
-    // Nothing was done to the other stores, so they may lose nothing.
+    // No fault was injected into the other stores, so they may lose nothing.
     let allowance = Allowance { plain_percent: 0.0, replicated: 0 };
     checks::acknowledged_data(ctx, histories, allowance, jetstream.promise());
 }

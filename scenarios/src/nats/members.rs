@@ -1,4 +1,4 @@
-//! The pods that the peers of a store are, and how long their probes are patient with them.
+//! Maps a store's peers to pods, and computes how long their liveness probes tolerate failure.
 
 use super::checks;
 use super::peers::{self, Answer};
@@ -15,7 +15,7 @@ use kube::ResourceExt;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long a server is looked at where no probe could kill it.
+/// How long to observe a server that has no liveness probe.
 const WITHOUT_PROBE: Duration = Duration::from_secs(30);
 
 /// How long the node may take to act on a probe's last failure.
@@ -24,16 +24,16 @@ const ACTS_WITHIN: Duration = Duration::from_secs(10);
 /// The members of one store.
 pub struct Members<'a> {
     pub workload: &'a Workload,
-    /// Pods by the names that their servers go by.
+    /// Pod names by server name.
     pods: BTreeMap<String, String>,
 }
 
 impl<'a> Members<'a> {
-    /// Asks every member for its name, until all have told it. `None` where the certificate of one lacks the name by which
-    /// clients know it, which is recorded: no fault is injected then.
+    /// Queries every member until all have reported their names. Returns `None` and records a broken check if a
+    /// member's certificate lacks the name that clients use; no fault is injected then.
     ///
     /// # Errors
-    /// One of them does not tell, or the contract's endpoints are not the members.
+    /// A member does not report its name, or the contract's endpoints are not the members.
     pub(super) async fn of(
         ctx: &'a ScenarioContext,
         jetstream: JetStream<'a>,
@@ -46,10 +46,10 @@ impl<'a> Members<'a> {
             let live: Vec<String> = pods.iter().map(|pod| pod.name_any()).collect();
             let answer = checks::ask(jetstream, fleet).await?;
             let certificates = answer.not_covered();
-            // It does not mend itself.
+            // Retrying cannot fix a certificate.
             if certificates.is_empty() { named(&answer, &live).map(Ok) } else { Ok(Err(certificates)) }
         };
-        let pods = ctx.poll_until("every peer to tell its name", AT_WORK_WITHIN, look).await;
+        let pods = ctx.poll_until("every peer to report its name", AT_WORK_WITHIN, look).await;
         match pods.map_err(|late| Error::harness(late.to_string()))? {
             Ok(pods) => Ok(Some(Self { workload, pods })),
             Err(certificates) => {
@@ -61,7 +61,7 @@ impl<'a> Members<'a> {
         }
     }
 
-    /// Those of a store whose servers go by the names of their pods.
+    /// The members of a store whose servers are named after their pods.
     pub(crate) fn of_pods(workload: &'a Workload, pods: impl IntoIterator<Item = String>) -> Self {
         Self { workload, pods: pods.into_iter().map(|pod| (pod.clone(), pod)).collect() }
     }
@@ -76,10 +76,10 @@ impl<'a> Members<'a> {
     /// The pod that leads a stream.
     ///
     /// # Errors
-    /// None of them does.
+    /// No pod is the leader.
     pub fn leader_of(&self, answer: &Answer, stream: &str) -> Result<String, Error> {
         let leader = answer.leader_of(stream).and_then(|server| self.pods.get(server)).cloned();
-        leader.ok_or_else(|| Error::harness(format!("no pod leads {stream}")))
+        leader.ok_or_else(|| Error::harness(format!("no pod is the leader of {stream}")))
     }
 
     /// The server in a pod.
@@ -109,7 +109,7 @@ impl<'a> Members<'a> {
         statuses.iter().find(|status| status.name == self.container()).cloned()
     }
 
-    /// How long a server must be without quorum so that a probe that kills it for that has done so.
+    /// How long a server must be without quorum for a liveness probe that depends on quorum to kill it.
     pub fn patience(&self, snapshot: &Snapshot) -> Duration {
         let probes: Vec<Probe> = ready::pods_of(self.workload, snapshot)
             .iter()
@@ -118,7 +118,7 @@ impl<'a> Members<'a> {
                 containers.iter().find(|container| container.name == self.container())?.liveness_probe.clone()
             })
             .collect();
-        let longest = probes.iter().map(patience).max();
+        let longest = probes.iter().map(time_to_fail).max();
         longest.map_or(WITHOUT_PROBE, |patience| patience + LOST_QUORUM + ACTS_WITHIN)
     }
 }
@@ -128,20 +128,20 @@ fn named(answer: &Answer, live: &[String]) -> Result<BTreeMap<String, String>, S
     let mut pods = BTreeMap::new();
     for server in &answer.servers {
         let label = peers::label(server.host());
-        let name = server.name.clone().ok_or_else(|| format!("{} does not tell its name", server.endpoint))?;
+        let name = server.name.clone().ok_or_else(|| format!("{} does not report its name", server.endpoint))?;
         if !live.iter().any(|pod| pod == label) {
-            return Err(format!("the endpoint {} is that of no pod", server.endpoint));
+            return Err(format!("the endpoint {} matches no pod", server.endpoint));
         }
         pods.insert(name, label.to_owned());
     }
     if pods.len() < live.len() {
-        return Err(format!("{} pods go by {} names", live.len(), pods.len()));
+        return Err(format!("{} pods report {} distinct names", live.len(), pods.len()));
     }
     Ok(pods)
 }
 
-/// From the first moment that a probe would find fault until it has failed often enough.
-fn patience(probe: &Probe) -> Duration {
+/// The longest time from the start of a failure until the probe reaches its failure threshold.
+fn time_to_fail(probe: &Probe) -> Duration {
     let seconds = |value: Option<i32>, default: u64| value.and_then(|v| u64::try_from(v).ok()).unwrap_or(default);
     let period = seconds(probe.period_seconds, 10);
     let failures = seconds(probe.failure_threshold, 3);
@@ -166,20 +166,20 @@ mod tests {
         assert_eq!(pods.get("one").map(String::as_str), Some("n-1"));
         assert!(named(&answer(two), &["n-0".to_owned()]).is_err());
         let silent = r#"[{"endpoint": "tls://n-0.n:4222", "error": "dead"}]"#;
-        assert!(named(&answer(silent), &["n-0".to_owned()]).unwrap_err().contains("does not tell"));
+        assert!(named(&answer(silent), &["n-0".to_owned()]).unwrap_err().contains("does not report"));
         let one = r#"[{"endpoint": "tls://n-0.n:4222", "name": "zero"}]"#;
         assert!(named(&answer(one), &["n-0".to_owned(), "n-1".to_owned()]).is_err());
     }
 
     #[test]
-    fn a_probe_is_patient_for_all_its_failures_and_the_one_that_just_passed() {
+    fn time_to_fail_covers_the_failure_threshold_and_one_more_period() {
         let probe = |period, failures, timeout| Probe {
             period_seconds: period,
             failure_threshold: failures,
             timeout_seconds: timeout,
             ..Probe::default()
         };
-        assert_eq!(patience(&probe(Some(10), Some(6), Some(3))), Duration::from_secs(73));
-        assert_eq!(patience(&probe(None, None, None)), Duration::from_secs(41));
+        assert_eq!(time_to_fail(&probe(Some(10), Some(6), Some(3))), Duration::from_secs(73));
+        assert_eq!(time_to_fail(&probe(None, None, None)), Duration::from_secs(41));
     }
 }

@@ -1,6 +1,6 @@
-//! `nats.partition`: the server that leads a stream is cut off from its peers, but not from its clients; then each server
-//! in turn from all clients, but not from its peers. Whoever is on the side of the few gets nothing acknowledged, the
-//! others are served, and afterwards the history is whole.
+//! `nats.partition`: a stream's leader is partitioned from its peers, but not from its clients; then each server in
+//! turn from all clients, but not from its peers. Clients of the minority get no acknowledgements, the others are
+//! served, and no acknowledged message is lost.
 
 use super::checks::{self, Window};
 use super::members::Members;
@@ -24,7 +24,7 @@ use kube::ResourceExt;
 
 pub struct Partition;
 
-/// A client at each server that knows no other, and those that know all. Each reads the whole stream back in the end.
+/// One client pinned to each server, plus clients that use all servers. Each reads the whole stream back at the end.
 const PINNED: Load = Load { pinned: true, pause_ms: 100, ..LOAD };
 
 impl Scenario for Partition {
@@ -53,7 +53,7 @@ impl Scenario for Partition {
         let mut is_current = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
         let mut cuts = vec![cut];
         for pod in experiment.members.pods() {
-            // The next one is cut off alone, or not at all.
+            // Partition the next server only if the previous one has recovered.
             if !is_current {
                 break;
             }
@@ -77,7 +77,7 @@ impl Scenario for Partition {
     }
 }
 
-/// Everything that every cut needs.
+/// State shared by all partitions.
 struct Experiment<'a> {
     ctx: &'a ScenarioContext,
     jetstream: JetStream<'a>,
@@ -86,17 +86,17 @@ struct Experiment<'a> {
     control: Control,
 }
 
-/// A server that was cut off.
+/// A completed partition of one server.
 struct Cut {
     victim: String,
     during: TimeWindow,
-    /// In which those must be served who are owed it: during the cut those on the side of the many, or after it all.
+    /// When clients must be served: those of the majority during the partition, or all clients after it.
     window: Window,
 }
 
 impl Experiment<'_> {
-    /// Cuts the leader off from its peers, for longer than its probes are patient. Clients of it stay with it, so that
-    /// only those at other servers must be served; all must be when it is over.
+    /// Partitions the leader from its peers for longer than its probes tolerate. Its clients stay connected to it, so
+    /// only clients of other servers must be served meanwhile; all must be served afterwards.
     async fn cut_peers(&self, victim: &str) -> Result<Option<Cut>, Error> {
         let (ctx, members) = (self.ctx, &self.members);
         let peers = members.pods().into_iter().filter(|pod| pod != victim);
@@ -128,13 +128,13 @@ impl Experiment<'_> {
 
     /// Cuts a server off from everything but its peers. Clients that know another server must be served meanwhile.
     async fn cut_clients(&self, victim: &str) -> Result<Option<Cut>, Error> {
-        let clients = self.everybody_else();
+        let clients = self.non_members();
         self.ctx.note(format!("{victim} is cut off from {} clients", clients.len()));
         let fault = CutTraffic::between(vec![Party::pod(self.members.namespace(), victim)], clients);
         let patience = self.jetstream.patience();
         let observed = self.ctx.with_fault(fault, &self.control, async {
             let others = self.fleet.await_service_of(|client| client != victim, AT_WORK, patience);
-            // The client that is cut off waits long for each answer, while the others are served within a second.
+            // The partitioned client waits long for each response, while the others are served within a second.
             let refused = self.fleet.await_publishes(victim, REFUSALS_NEEDED, patience);
             let (served, ()) = tokio::join!(others, refused);
             served
@@ -145,15 +145,15 @@ impl Experiment<'_> {
             from_us: observed.injected_us,
             to_us: observed.observed_us,
             budget: self.jetstream.budget(),
-            // Its peers go on hearing from it, so what it confirms they know.
+            // It stays connected to its peers, so everything it confirms is replicated.
             unsure: None,
         };
         let during = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };
         Ok(Some(Cut { victim: victim.to_owned(), during, window }))
     }
 
-    /// All pods of the system that are no members, and the clients.
-    fn everybody_else(&self) -> Vec<Party> {
+    /// The system's running pods that are not members, and the client pods.
+    fn non_members(&self) -> Vec<Party> {
         let members = self.members.pods();
         let own = self.fleet.pods().into_iter().map(|(_, pod, namespace)| (namespace, pod));
         let namespaces: Vec<&str> = self.ctx.deployment().workloads().map(|w| w.namespace.as_str()).collect();
@@ -170,13 +170,13 @@ impl Experiment<'_> {
 }
 
 impl Cut {
-    /// Checks that the client on the side of the few got nothing acknowledged, and that those on the other side were served.
+    /// Checks that the minority's client got no acknowledgement, and that the majority's clients were served.
     fn check(&self, ctx: &ScenarioContext, jetstream: JetStream<'_>, histories: &Histories) {
         let situation = || self.window.situation.clone();
         let check = ctx.check(names::NOTHING_ACKNOWLEDGED, jetstream.promise()).when(situation());
         refusals(ctx, histories, &self.victim, check, self.during);
         for (client, _) in histories.pinned(ctx.deployment()).filter(|(client, _)| *client != self.victim) {
-            // Such a client has the name of the pod that it knows.
+            // A pinned client is named after its server's pod.
             let check = ctx.check(names::MAJORITY_SERVED, jetstream.promise()).about(Subject::pod(client));
             let (window, limit) = (self.during, jetstream.budget());
             let served_by = Served { client, groups: None, window, limit, metric: None };

@@ -1,6 +1,6 @@
-//! `nats.peer-loss`: the server that leads a stream is killed and kept down; once it is back and all replicas are current,
-//! each other peer in its turn. Publishers and consumers must be served again within the budget that NATS's election
-//! times give, nothing acknowledged may be lost or repeated, and all replicas must be current again.
+//! `nats.peer-loss`: a stream's leader is killed and held down; once it is back and all replicas are current, each
+//! other peer in turn. Publishers and consumers must be served again within a budget derived from NATS's election
+//! timeouts, no acknowledged message may be lost or duplicated, and all replicas must become current again.
 
 use super::checks::{self, Window};
 use super::members::Members;
@@ -44,7 +44,7 @@ impl Scenario for PeerLoss {
             };
             let is_current = checks::recovery(ctx, jetstream, &fleet, &window.situation).await;
             windows.push(window);
-            // The next peer is lost alone, or not at all.
+            // Kill the next peer only if the previous one has recovered.
             if !is_current {
                 break;
             }
@@ -58,7 +58,7 @@ impl Scenario for PeerLoss {
     }
 }
 
-/// The pods in the order in which they are lost: first the one that leads the stream under load, the others by lot.
+/// The order in which pods are killed: the leader of the stream under load first, then the others in random order.
 fn order(ctx: &ScenarioContext, answer: &Answer, members: &Members<'_>, stream: &str) -> Result<Vec<String>, Error> {
     let leader = members.leader_of(answer, stream)?;
     let mut rest: Vec<String> = members.pods().into_iter().filter(|pod| *pod != leader).collect();
@@ -70,7 +70,7 @@ fn order(ctx: &ScenarioContext, answer: &Answer, members: &Members<'_>, stream: 
     Ok(order)
 }
 
-/// Loses one peer until clients are served without it, then lets it come back. `None` when the fault had no effect.
+/// Holds one peer down until clients are served without it, then heals it. `None` if the fault had no effect.
 async fn lose(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -91,7 +91,7 @@ async fn lose(
     let before = checks::running_but(ctx, members, &lost);
     let fault = HoldContainer::new(members.namespace(), victim, members.container());
     let observed = ctx.with_fault(fault, control, async {
-        // All clients are served again, or the time in which they must have been is over; the histories tell who was not.
+        // Wait until all clients are served again or the budget has expired; the histories show which were not.
         fleet.await_service(AT_WORK, jetstream.patience()).await?;
         let now = checks::running_but(ctx, members, &lost);
         checks::survivors(ctx, jetstream, (&before, &now), situation.clone());

@@ -1,10 +1,10 @@
-//! What the leaders of streams and consumers say of their replicas, and what it amounts to. Pure.
+//! Parses and evaluates the replica state reported by the leaders of streams and consumers. Pure.
 
 use gauntlet_core::finding::NameNotCovered;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// The members by their own names, and every stream as its own leader sees it.
+/// The members with their server names, and every stream as its leader reports it.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Answer {
     pub servers: Vec<Server>,
@@ -15,7 +15,7 @@ pub struct Answer {
 pub struct Server {
     pub endpoint: String,
     pub name: Option<String>,
-    /// The names that its certificate has, as rustls writes them, where it lacks that of the endpoint.
+    /// The names in its certificate, in rustls's format. Set only if the endpoint's name is not among them.
     #[serde(default)]
     pub other_names: Option<Vec<String>>,
 }
@@ -31,7 +31,7 @@ impl Server {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Stream {
     pub name: String,
-    /// As the stream was configured.
+    /// The configured replica count.
     #[serde(default)]
     pub replicas: u32,
     pub group: Option<Group>,
@@ -43,14 +43,14 @@ pub struct Stream {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Consumer {
     pub name: String,
-    /// Copies, as it was configured; 0 for as many as its stream has.
+    /// The configured replica count; 0 means the same as its stream.
     #[serde(default)]
     pub replicas: u32,
     pub group: Option<Group>,
     pub error: Option<String>,
 }
 
-/// A group of replicas that vote.
+/// A Raft group of replicas.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Group {
     pub leader: Option<String>,
@@ -67,12 +67,12 @@ pub struct Peer {
 
 impl Answer {
     /// # Errors
-    /// It is not such an answer.
+    /// The text cannot be parsed.
     pub fn parse(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("no answer about peers: {error}"))
+        serde_json::from_str(text).map_err(|error| format!("cannot parse the peer state: {error}"))
     }
 
-    /// Members whose certificates lack the names by which clients know them.
+    /// Members whose certificates lack the host names that clients use.
     pub fn not_covered(&self) -> Vec<NameNotCovered> {
         let servers = self.servers.iter().filter_map(|server| Some((server.host(), server.other_names.as_ref()?)));
         servers.map(|(host, names)| NameNotCovered::new(label(host), host, names)).collect()
@@ -91,7 +91,7 @@ impl Answer {
         self.streams.iter().map(|s| s.name.as_str()).filter(|name| self.leader_of(name) == Some(peer)).collect()
     }
 
-    /// How many replicas each of `streams` was configured with; nothing of one that is not there.
+    /// The configured replica count of each of `streams`; `None` for a missing stream.
     pub fn replicas(&self, streams: &[String]) -> BTreeMap<String, Option<u32>> {
         streams.iter().map(|name| (name.clone(), self.stream(name).map(|stream| stream.replicas))).collect()
     }
@@ -120,17 +120,17 @@ impl Stream {
     }
 }
 
-/// The first part of a host's name: that is what pods of a StatefulSet are called.
+/// The first label of a host name, which is the pod name in a StatefulSet.
 pub fn label(host: &str) -> &str {
     host.split('.').next().unwrap_or_default()
 }
 
-/// What a group of at least `replicas` lacks.
+/// Why a group does not have a leader and at least `replicas` current replicas, if so.
 fn lacking(name: &str, group: Option<&Group>, error: Option<&str>, replicas: u32) -> Option<String> {
     if let Some(error) = error {
         return Some(format!("{name}: {error}"));
     }
-    // A server without a cluster tells of no group.
+    // A standalone server reports no group.
     let Some(group) = group else { return (replicas > 1).then(|| format!("{name} is in no cluster")) };
     if group.leader.as_deref().is_none_or(str::is_empty) {
         return Some(format!("{name} has no leader"));
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_whose_certificates_lack_their_names_are_told_apart_from_silent_ones() {
+    fn certificate_name_mismatch_is_distinguished_from_no_response() {
         let text = r#"{"streams": [], "servers": [
             {"endpoint": "tls://n-0.n.svc:4222", "name": "zero"},
             {"endpoint": "tls://n-1.n.svc:4222", "error": "no answer in time"},

@@ -1,6 +1,6 @@
-//! `nats.quorum-loss`: so many servers are killed that those left are no quorum, and kept down for longer than any probe
-//! is patient. Nothing may be acknowledged meanwhile, the survivors must live on, and once the others are back service
-//! must resume within the budget, with everything there that ever was acknowledged.
+//! `nats.quorum-loss`: enough servers are killed to lose quorum, and held down for longer than any probe tolerates.
+//! Nothing may be acknowledged meanwhile and the survivors must not restart. Once the others are back, service must
+//! resume within the budget, with every acknowledged message intact.
 
 use super::checks::{self, Window};
 use super::members::Members;
@@ -24,7 +24,7 @@ impl Scenario for QuorumLoss {
     fn info(&self) -> Info {
         Info {
             name: "nats.quorum-loss",
-            summary: "most NATS servers are down for longer than probes wait: nothing is acknowledged, nothing is lost",
+            summary: "most NATS servers are down for longer than probes tolerate: nothing is acknowledged, nothing is lost",
             needs: &[HoldContainer::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),
@@ -77,7 +77,7 @@ impl Scenario for QuorumLoss {
         let alone_until_us = observed.effective_us + LOST_QUORUM.as_micros() as u64;
         let window = Window {
             situation: Situation::QuorumLost,
-            // One more than the survivors is a quorum.
+            // The first server to return restores quorum.
             from_us: observed.first_healed_us,
             to_us,
             budget,
@@ -89,7 +89,7 @@ impl Scenario for QuorumLoss {
     }
 }
 
-/// As few pods as leave no quorum, chosen by lot.
+/// The fewest pods whose loss breaks quorum, chosen at random.
 pub(crate) fn victims(ctx: &ScenarioContext, pods: &[String]) -> Vec<String> {
     let mut left = pods.to_vec();
     let mut victims = Vec::new();
@@ -101,7 +101,7 @@ pub(crate) fn victims(ctx: &ScenarioContext, pods: &[String]) -> Vec<String> {
     victims
 }
 
-/// Waits until a survivor was restarted, which must not be, or until no probe would still do it.
+/// Waits until a survivor is restarted, which is a failure, or until no probe could still restart one.
 pub(crate) async fn await_restart(
     ctx: &ScenarioContext,
     members: &Members<'_>,
@@ -110,11 +110,12 @@ pub(crate) async fn await_restart(
     hold: Duration,
 ) {
     let others: Vec<String> = members.pods().into_iter().filter(|pod| !victims.contains(pod)).collect();
-    let restarted = ctx.view().until("the probes to lose patience", hold, ctx.progress(), |snapshot| {
-        let restarts = running::restarts(before, &members.running(&others, snapshot));
-        let pods: Vec<String> = restarts.into_iter().map(|restart| restart.pod).collect();
-        if pods.is_empty() { Err("the survivors live on".to_owned()) } else { Ok(pods) }
-    });
+    let restarted =
+        ctx.view().until("the liveness probes' failure threshold to pass", hold, ctx.progress(), |snapshot| {
+            let restarts = running::restarts(before, &members.running(&others, snapshot));
+            let pods: Vec<String> = restarts.into_iter().map(|restart| restart.pod).collect();
+            if pods.is_empty() { Err("the survivors are still running".to_owned()) } else { Ok(pods) }
+        });
     if let Ok(pods) = restarted.await {
         ctx.suspect(format!("restarted, though no fault was injected there: {}", pods.join(", ")));
     }

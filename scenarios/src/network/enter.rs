@@ -1,5 +1,5 @@
-//! A container of ours in every real pod; and what becomes of the pods that take none: a stand-in pod asks in their stead, and
-//! they are only reached for.
+//! Adds an ephemeral probe container to every real pod. For pods that reject it, a stand-in pod probes instead, and
+//! they serve only as destinations.
 
 use super::members::{Member, ProbeSource, Role};
 use super::parties::{LIVES_FOR, Names, PREFIX, StandInPod};
@@ -14,14 +14,14 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
 
-/// A pod that took no container of ours, and why.
+/// A pod that rejected the ephemeral container, with the reason.
 pub struct Refused {
     pub workload: String,
     pod: Arc<Pod>,
     pub why: String,
 }
 
-/// Adds a container with the agent to every pod of every serving workload; with those that took none.
+/// Adds an agent container to every pod of every serving workload. Also returns the pods that rejected it.
 pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused>) {
     ctx.view().complete().await;
     let snapshot = ctx.view().snapshot();
@@ -51,21 +51,21 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     (places, refused)
 }
 
-/// The first of every workload's: one stand-in pod speaks for all of its pods.
+/// The first such pod of each workload: one stand-in pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
     let is_first = |place: usize, of: &Refused| !refused[..place].iter().any(|other| other.workload == of.workload);
     refused.iter().enumerate().filter(move |(place, of)| is_first(*place, of)).map(|(_, of)| of)
 }
 
 impl Refused {
-    /// Who asks in the stead of its workload's pods.
+    /// The stand-in pod that probes in place of the workload's pods.
     pub fn stand_in(&self, names: &Names) -> StandInPod {
         let who = Who::Pods(self.workload.clone());
         let pod = serde_json::to_value(&*self.pod).unwrap_or_default();
         StandInPod::new(who, &self.workload, &self.pod.namespace().unwrap_or_default(), &pod, names)
     }
 
-    /// The pod as one that is only reached for, where it has an address.
+    /// The pod as a destination-only member, if it has an address.
     pub fn member(&self) -> Option<Member> {
         let namespace = self.pod.namespace().unwrap_or_default();
         Some(Member {
@@ -81,7 +81,7 @@ impl Refused {
     }
 }
 
-/// The workload's own pods that run; stand-in pods bear its labels too.
+/// The workload's own ready pods, without stand-in pods, which have the same labels.
 fn real_pods(workload: &Workload, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let pods = ready::pods_of(workload, snapshot).into_iter();
     pods.filter(|pod| !pod.name_any().starts_with(PREFIX) && ready::is_ready(pod)).collect()
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_twin_asks_for_every_workload_whose_pods_take_no_container_and_the_pods_are_only_reached() {
+    fn stand_in_probes_for_each_workload_whose_pods_reject_the_container() {
         let all =
             [refused("web", "web-1", Some("10.0.0.1")), refused("web", "web-2", None), refused("db", "db-0", None)];
         let names = Names::of("20260101-000000-4f78");

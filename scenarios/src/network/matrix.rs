@@ -1,6 +1,6 @@
-//! `network.matrix`: every source tries every destination and port, from inside the pods, while a canary shows that
-//! policies are enforced. What a row allows must answer; what the contract denies must stay silent, between two moments
-//! in which the same target answered somebody else.
+//! `network.matrix`: every source probes every destination and port from inside the pods, while a canary shows that
+//! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
+//! and after show that the target answers another source.
 
 use super::members::{Member, Members};
 use super::parties;
@@ -34,12 +34,12 @@ use std::time::{Duration, Instant};
 
 pub struct NetworkMatrix;
 
-/// How long silence is listened to.
-const PATIENCE: Duration = Duration::from_secs(3);
+/// The probe timeout.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What should have answered and did not is listened to for longer, since a slow machine is silent too; so is a name
-/// that was not resolved.
-const SECOND_PATIENCE: Duration = Duration::from_secs(10);
+/// A longer timeout for retrying allowed probes that got no answer and names that did not resolve, since a slow machine
+/// also causes those.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn network<'a>(deployment: Deployment<'a>) -> Option<&'a Network> {
     let network = deployment.contract.network.as_ref()?;
@@ -51,7 +51,7 @@ impl Scenario for NetworkMatrix {
     fn info(&self) -> Info {
         Info {
             name: "network.matrix",
-            summary: "every source tries every destination and port: what the document allows answers, the rest is silent",
+            summary: "every source tries every destination and port: documented connections succeed, the rest are blocked",
             needs: &[Capability::EnterPods],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
@@ -59,9 +59,9 @@ impl Scenario for NetworkMatrix {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let network = network(deployment).ok_or("this overlay promises nothing about who may reach whom")?;
+        let network = network(deployment).ok_or("this overlay promises nothing about network connectivity")?;
         if network.restricted_ingress.is_empty() && network.restricted_egress.is_empty() {
-            return Err("the contract restricts nobody".to_owned());
+            return Err("the contract restricts no ingress or egress".to_owned());
         }
         Ok(())
     }
@@ -72,12 +72,12 @@ impl Scenario for NetworkMatrix {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let network = network(ctx.deployment()).ok_or_else(|| Error::harness("no network to check"))?;
-        // Nothing of it counts, so what each unconfirmed row would come to may as well be reported.
+        // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
         let assumed = ctx.is_unconfirmed(network.promise.as_str()).then(|| network.assumed());
         let network = assumed.as_ref().unwrap_or(network);
-        // Connections between the members of a store may be allowed and fail all the same.
+        // Connections between a store's members can fail even though policies allow them.
         replication::check(ctx).await?;
-        // What lets clients of other scenarios in would let others in, too, or close what is open.
+        // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
         fleet::remove_policies(ctx).await?;
         let plan = Plan::of(ctx.deployment(), network, &targets::beyond(ctx));
         ctx.phase(Phase::Control);
@@ -93,7 +93,7 @@ impl Scenario for NetworkMatrix {
     }
 }
 
-/// A matrix under way.
+/// A network matrix in progress.
 struct Trial<'a> {
     ctx: &'a ScenarioContext,
     questions: Questions<'a>,
@@ -105,7 +105,7 @@ impl Trial<'_> {
         let canary = self.canary()?;
         let control = canary.is_answered(ctx.fault_context()).await;
         let controls = self.questions.controls();
-        let before = self.ask("before", &controls, PATIENCE).await;
+        let before = self.ask("before", &controls, PROBE_TIMEOUT).await;
 
         ctx.phase(Phase::Inject);
         let labels = parties::canary_labels();
@@ -125,16 +125,16 @@ impl Trial<'_> {
 
         ctx.phase(Phase::Observe);
         let started = Instant::now();
-        let mut sweep = self.ask("sweep", &self.questions.everything(), PATIENCE).await;
+        let mut sweep = self.ask("sweep", &self.questions.everything(), PROBE_TIMEOUT).await;
         ctx.measure(Metric::new(names::PROBES, sweep.seen.len() as f64, Unit::Probes));
         ctx.measure(Metric::seconds(names::PROBE_TIME, started.elapsed().as_secs_f64()));
-        let again = self.ask("again", &self.questions.retry_candidates(&sweep), SECOND_PATIENCE).await;
-        sweep.seen.extend(again.seen);
+        let retried = self.ask("retry", &self.questions.retry_candidates(&sweep), RETRY_TIMEOUT).await;
+        sweep.seen.extend(retried.seen);
         let policies = self.policies().await?;
 
         ctx.phase(Phase::Heal);
         ctx.heal(fault).await?;
-        let after = self.ask("after", &controls, PATIENCE).await;
+        let after = self.ask("after", &controls, PROBE_TIMEOUT).await;
 
         ctx.phase(Phase::Judge);
         let controls = self.questions.control_probes(&before, &after);
@@ -170,10 +170,10 @@ impl Trial<'_> {
         })
     }
 
-    async fn ask(&self, what: &str, wanted: &ProbeRequests, patience: Duration) -> Sweep {
-        let sweep = sweeps::ask(self.ctx.access(), &self.questions.members.all, wanted, patience).await;
-        for trouble in &sweep.errors {
-            self.ctx.note(format!("{what}: {trouble}"));
+    async fn ask(&self, what: &str, wanted: &ProbeRequests, timeout: Duration) -> Sweep {
+        let sweep = sweeps::ask(self.ctx.access(), &self.questions.members.all, wanted, timeout).await;
+        for error in &sweep.errors {
+            self.ctx.note(format!("{what}: {error}"));
         }
         sweep
     }
@@ -207,7 +207,7 @@ impl Trial<'_> {
             policies: vec![],
         };
         if probed.judged(enforcement).differs()
-            && let Some(place) = judge::most_telling(&probed.expected, &probed.probes)
+            && let Some(place) = judge::probe_to_explain(&probed.expected, &probed.probes)
         {
             let (_, member, _, reached) = &probes[place];
             probed.policies = self.explain(cell, member, *reached, policies);
@@ -215,7 +215,7 @@ impl Trial<'_> {
         probed
     }
 
-    /// What the policies make of one probe of a cell.
+    /// The effect of the policies on one probe of a cell.
     fn explain(
         &self,
         cell: &Planned,

@@ -1,13 +1,13 @@
-//! Putting probers in place: a container of ours in every real pod, pods of our own for everybody else; and taking away
-//! what is ours. Where a pod takes no container a stand-in pod asks in its stead, and the pod itself is only reached for.
+//! Deploys and removes probers: an ephemeral container in every real pod, and harness pods for all other sources. If a
+//! pod rejects the container, a stand-in pod probes instead, and the pod serves only as a destination.
 
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, CONTAINER, Names, StandInPod};
 use super::plan::{Plan, Who};
 use super::policies::{End, Subject};
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, namespaces, ranges};
+use gauntlet_cluster::{apply, limit_range, namespaces};
 use gauntlet_core::Error;
 use gauntlet_core::contract::network::Network;
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
@@ -22,12 +22,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Pods and containers of ours start at once, or something is wrong.
+/// Harness pods and containers normally start immediately.
 const RUNNING_WITHIN: Duration = Duration::from_secs(120);
 
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// Where probes run, and what policies see there.
+/// A pod that takes part in the matrix, and its identity for policies.
 #[derive(Debug, Clone)]
 pub struct Member {
     pub who: Who,
@@ -41,31 +41,31 @@ pub struct Member {
     pub role: Role,
 }
 
-/// What a member is good for.
+/// Whether a member is a source, a destination or both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Both,
-    /// A stand-in pod: it asks as the pods that it stands in for, and nobody is to reach it.
+    /// A stand-in pod: only a source, with the identity of the pods that it replaces.
     Asks,
-    /// A real pod that took no container of ours.
+    /// A real pod that rejected the ephemeral container: only a destination.
     Answers,
 }
 
 impl Member {
-    /// As policies see it.
+    /// The member as one end of a connection.
     pub fn end(&self) -> End {
         End { pod: Some(self.subject.clone()), address: self.address.parse().ok() }
     }
 }
 
-/// Everybody of a matrix who is in place, and what of ours has to be taken away again.
+/// All deployed members of a matrix, and the harness objects to delete afterwards.
 pub struct Members {
     pub names: Names,
     pub all: Vec<Member>,
     /// Sources that could not be given a prober, and why.
     pub missing: Vec<(Who, String)>,
     pub(super) made_namespaces: Vec<String>,
-    pub(super) ours: Vec<(String, String)>,
+    pub(super) harness_pods: Vec<(String, String)>,
     pub(super) owners: Vec<String>,
 }
 
@@ -80,7 +80,7 @@ pub struct ProbeSource {
 }
 
 impl ProbeSource {
-    /// In a pod of ours.
+    /// The agent container of a harness pod.
     pub fn own(who: Who, namespace: &str, pod: &str, role: Role) -> Self {
         Self { who, namespace: namespace.to_owned(), pod: pod.to_owned(), container: CONTAINER.to_owned(), role }
     }
@@ -88,13 +88,13 @@ impl ProbeSource {
 
 impl Members {
     pub(super) fn none(names: Names) -> Self {
-        Self { names, all: vec![], missing: vec![], made_namespaces: vec![], ours: vec![], owners: vec![] }
+        Self { names, all: vec![], missing: vec![], made_namespaces: vec![], harness_pods: vec![], owners: vec![] }
     }
 
-    /// Puts everybody in place and waits until all probers run.
+    /// Deploys all members and waits until all probers run.
     ///
     /// # Errors
-    /// Pods of ours were refused or do not start.
+    /// Harness pods were rejected or do not start.
     pub async fn place(ctx: &ScenarioContext, network: &Network, plan: &Plan) -> Result<Self, Error> {
         let deployment = ctx.deployment();
         let names = Names::of(&ctx.run);
@@ -107,13 +107,13 @@ impl Members {
         let own = parties.iter().map(|party| party.pod(image)).chain(parties::canaries(image, &names)).collect();
         let beside = stand_ins.iter().map(|(stand_in, uid)| stand_in.pod(image, (&names.owner(), uid))).collect();
         let placed = members.apply(ctx, own, beside).await;
-        placed.map_err(|trouble| trouble.doing("cannot place pods of ours"))?;
+        placed.map_err(|error| error.doing("cannot create the probe pods"))?;
         let own = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
         let stand_ins =
             stand_ins.into_iter().map(|(stand_in, _)| (stand_in.who, stand_in.namespace, stand_in.name, Role::Asks));
         for (who, namespace, pod, role) in own.chain(stand_ins) {
             places.push(ProbeSource::own(who, &namespace, &pod, role));
-            members.ours.push((namespace, pod));
+            members.harness_pods.push((namespace, pod));
         }
         places.extend(parties::CANARIES.map(|name| ProbeSource::own(Who::Foreign, &names.namespace, name, Role::Both)));
         members.running(ctx, &places).await?;
@@ -121,11 +121,11 @@ impl Members {
         Ok(members)
     }
 
-    /// Pods in namespaces of ours, and stand-in pods, which stand where the pods do that they stand in for.
+    /// Creates pods in harness namespaces, and stand-in pods in the namespaces of the pods that they replace.
     async fn apply(&self, ctx: &ScenarioContext, own: Vec<Value>, beside: Vec<Value>) -> Result<(), Error> {
         let (access, run) = (ctx.access(), &ctx.run);
-        apply::apply(access, run, ranges::obeyed(access, own).await?).await?;
-        apply::apply_among_others(access, run, ranges::obeyed(access, beside).await?).await.map(drop)
+        apply::apply(access, run, limit_range::obeyed(access, own).await?).await?;
+        apply::apply_among_others(access, run, limit_range::obeyed(access, beside).await?).await.map(drop)
     }
 
     async fn make_namespaces(&mut self, ctx: &ScenarioContext, names: &BTreeSet<&str>) -> Result<(), Error> {
@@ -137,8 +137,7 @@ impl Members {
         Ok(())
     }
 
-    /// Stand-in pods of the pods of peers, of Jobs and CronJobs, and of those that take no container; each with the uid of what
-    /// controls it.
+    /// Stand-in pods for peers, Jobs, CronJobs and pods that rejected the container, each with the uid of its owner.
     async fn stand_ins(
         &mut self,
         ctx: &ScenarioContext,
@@ -155,7 +154,7 @@ impl Members {
             }
         }
         for refused in one_of_each(refused) {
-            ctx.note(format!("a stand-in pod asks for {}: {}", refused.workload, refused.why));
+            ctx.note(format!("a stand-in pod probes for {}: {}", refused.workload, refused.why));
             wanted.push(refused.stand_in(&self.names));
         }
         let mut stand_ins = Vec::new();
@@ -193,18 +192,18 @@ impl Members {
             if lacking.is_empty() {
                 return Ok(members.into_iter().filter_map(Result::ok).collect::<Vec<Member>>());
             }
-            Err(format!("{} of {} not there: {}", lacking.len(), places.len(), lacking[0]))
+            Err(format!("{} of {} not running: {}", lacking.len(), places.len(), lacking[0]))
         };
         self.all = ctx.view().until("the probers to run", RUNNING_WITHIN, ctx.progress(), condition).await?;
         Ok(())
     }
 
-    /// Those who ask as somebody, with their places among all.
+    /// The members that probe as `who`, with their indexes.
     pub fn probers<'a>(&'a self, who: &'a Who) -> impl Iterator<Item = (usize, &'a Member)> {
         self.in_role(who, Role::Asks)
     }
 
-    /// Those who are reached as somebody, with their places among all.
+    /// The members that are destinations as `who`, with their indexes.
     pub fn reached<'a>(&'a self, who: &'a Who) -> impl Iterator<Item = (usize, &'a Member)> {
         self.in_role(who, Role::Answers)
     }
@@ -216,7 +215,7 @@ impl Members {
         members.filter(move |(_, member)| member.who == *who && has_role(member) && !is_canary(member))
     }
 
-    /// Whether the member at that place can be asked to probe.
+    /// Whether the member at that index can probe.
     pub fn asks(&self, place: usize) -> bool {
         self.all.get(place).is_some_and(|member| member.role != Role::Answers)
     }
@@ -225,14 +224,16 @@ impl Members {
         self.all.iter().find(|member| member.pod == pod)
     }
 
-    /// Takes away what is ours. Containers in others' pods cannot be taken away; they end by themselves.
+    /// Deletes the harness objects. Ephemeral containers cannot be removed; they exit by themselves.
     ///
     /// # Errors
-    /// What is left.
+    /// Some objects could not be deleted.
     pub async fn remove(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let client = &ctx.access().client;
         let mut left = Vec::new();
-        for (namespace, name) in self.ours.iter().filter(|(namespace, _)| !self.made_namespaces.contains(namespace)) {
+        for (namespace, name) in
+            self.harness_pods.iter().filter(|(namespace, _)| !self.made_namespaces.contains(namespace))
+        {
             let api: Api<Pod> = Api::namespaced(client.clone(), namespace);
             left.extend(gone(api.delete(name, &DeleteParams::default()).await, name));
         }
@@ -245,17 +246,17 @@ impl Members {
             left.extend(gone(namespaces.delete(namespace, &DeleteParams::default()).await, namespace));
         }
         if !left.is_empty() {
-            return Err(Error::harness(format!("cannot take away what is ours: {}", left.join("; "))));
+            return Err(Error::harness(format!("cannot delete the network matrix's objects: {}", left.join("; "))));
         }
-        let ours = |pod: &Arc<Pod>| {
+        let is_harness_pod = |pod: &Arc<Pod>| {
             let name = (pod.namespace().unwrap_or_default(), pod.name_any());
-            self.ours.contains(&name) || name.0 == self.names.namespace
+            self.harness_pods.contains(&name) || name.0 == self.names.namespace
         };
-        let condition = |snapshot: &Snapshot| match snapshot.pods.iter().filter(|pod| ours(pod)).count() {
+        let condition = |snapshot: &Snapshot| match snapshot.pods.iter().filter(|pod| is_harness_pod(pod)).count() {
             0 => Ok(()),
-            n => Err(format!("{n} are still there")),
+            n => Err(format!("{n} still exist")),
         };
-        ctx.view().until("pods of ours to be gone", GONE_WITHIN, ctx.progress(), condition).await
+        ctx.view().until("the probe pods to be deleted", GONE_WITHIN, ctx.progress(), condition).await
     }
 }
 
@@ -263,11 +264,11 @@ fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
     match deleted {
         Ok(_) => None,
         Err(kube::Error::Api(status)) if status.code == 404 => None,
-        Err(error) => Some(format!("{what}: {}", said(&error))),
+        Err(error) => Some(format!("{what}: {}", error_message(&error))),
     }
 }
 
-/// The template that the pods of a Job or CronJob are made from.
+/// The pod template of a Job or CronJob.
 async fn template(ctx: &ScenarioContext, workload: &Workload) -> Result<Value, String> {
     let (namespace, name) = (&workload.namespace.value, &workload.name.value);
     let client = ctx.access().client.clone();
@@ -281,14 +282,14 @@ async fn template(ctx: &ScenarioContext, workload: &Workload) -> Result<Value, S
             (api.get(name).await.map(serde_json::to_value), "/spec/template")
         }
     };
-    let object = found.map_err(|error| said(&error))?.map_err(|error| error.to_string())?;
+    let object = found.map_err(|error| error_message(&error))?.map_err(|error| error.to_string())?;
     object.pointer(path).cloned().ok_or_else(|| format!("{name} has no pod template"))
 }
 
-/// A place whose container runs, as a member.
+/// The member for a probe source whose container is running.
 ///
 /// # Errors
-/// What is not there yet.
+/// The pod or container is not running yet.
 pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String> {
     let ProbeSource { who, namespace, pod: name, container, role } = place;
     let named = |pod: &&Arc<Pod>| pod.name_any() == *name && pod.namespace().as_deref() == Some(namespace);

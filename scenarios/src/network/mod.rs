@@ -1,9 +1,9 @@
-//! Who reaches whom: the network matrix of a deployment, live, against the contract's rows.
+//! Probes the network matrix of a live deployment and compares it with the contract's rows.
 //!
 //! - [`plan`]: every source, every destination, and what the contract expects of each cell
-//! - [`parties`], [`enter`], [`members`]: pods of our own, containers in others', and putting probers in place
-//! - [`targets`], [`sweeps`]: addresses, and asking from everywhere at once
-//! - [`questions`]: what is asked by whom, and who answers for whom
+//! - [`parties`], [`enter`], [`members`]: harness pods, ephemeral containers in the system's pods, and their deployment
+//! - [`targets`], [`sweeps`]: addresses, and probing from all sources concurrently
+//! - [`questions`]: which probes and control probes each member runs
 //! - [`policies`]: the NetworkPolicy objects that explain a difference
 //! - [`matrix`]: the scenario
 

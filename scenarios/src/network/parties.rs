@@ -1,11 +1,11 @@
-//! Pods of our own that the matrix needs: strangers, foreigners, look-alikes, peers, and stand-in pods of jobs' pods.
+//! Harness pods for the matrix: unlabelled pods, foreign pods, look-alikes, peers, and stand-in pods for Jobs.
 //!
-//! Pods of peers stand in for pods of others, too: they are stand-in pods as well.
+//! Peer pods also represent pods that Gauntlet does not own, so they are stand-in pods too.
 //!
-//! A stand-in pod has the labels, namespace and service account of the pods that it stands in for, so it must neither receive
-//! their traffic nor be taken for one of them. It is never ready (a readiness gate that nobody sets), so no Service sends
-//! it anything; it is not made where a Service publishes pods that are not ready. It has a controller already, a
-//! ConfigMap of ours, and controllers adopt only pods that have none.
+//! A stand-in pod has the labels, namespace and service account of the pods that it replaces, so it must neither
+//! receive their traffic nor be adopted. It is never ready (its readiness gate is never set), so no Service routes to
+//! it; it is not created if a Service publishes not-ready addresses. Its controller is a harness ConfigMap, and
+//! controllers adopt only pods that have none.
 
 use super::plan::{self, OWN_PORT, Plan, Who};
 use gauntlet_cluster::{agent_pod, ownership};
@@ -15,10 +15,10 @@ use gauntlet_core::contract::network::Network;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// Ours in namespaces of others begin with this.
+/// Name prefix of harness objects in namespaces that Gauntlet does not own.
 pub const PREFIX: &str = "gauntlet-matrix-";
 
-/// What is ours is called so that other runs on the same cluster have the same peers in peace.
+/// Per-run names of harness objects, so that concurrent runs on one cluster can use the same peers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Names {
     /// The namespace of foreigners, look-alikes and canaries.
@@ -34,32 +34,32 @@ impl Names {
         }
     }
 
-    /// Of an object in a namespace that may be another's.
+    /// The name of an object in a namespace that Gauntlet may not own.
     fn beside(&self, what: &str) -> String {
         format!("{}{what}", self.prefix)
     }
 
-    /// Of the ConfigMap that controls stand-in pods.
+    /// The name of the ConfigMap that controls stand-in pods.
     pub fn owner(&self) -> String {
         self.beside("stand-ins")
     }
 }
 
-/// The container that has the agent, in pods of our own.
+/// The agent container in harness pods.
 pub const CONTAINER: &str = "agent";
 
-/// Pods and containers of ours end by themselves after this many seconds, whatever becomes of the run.
+/// Harness pods and containers exit after this many seconds, even if the run dies.
 pub const LIVES_FOR: u64 = 900;
 
-/// The canary that asks, and the one that answers.
+/// The canary client and the canary server.
 pub const CANARIES: [&str; 2] = ["canary-asks", "canary-answers"];
 
-/// The labels of the canary that answers.
+/// The labels of the canary server.
 pub fn canary_labels() -> Labels {
     [("gauntlet.test/canary".to_owned(), "answers".to_owned())].into()
 }
 
-/// A pod of ours.
+/// A harness pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Party {
     pub who: Who,
@@ -69,21 +69,26 @@ pub struct Party {
     pub listen: Vec<u16>,
 }
 
-/// Every pod of ours that a plan needs, but for stand-in pods, which need to be looked up first.
+/// Every harness pod that a plan needs, except stand-in pods, which need a lookup first.
 pub fn of(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
-    let ours = |who: Who, name: String, labels: Labels, listen: Vec<u16>| Party {
+    let harness_pod = |who: Who, name: String, labels: Labels, listen: Vec<u16>| Party {
         who,
         namespace: names.namespace.clone(),
         name,
         labels,
         listen,
     };
-    let mut parties = vec![ours(Who::Foreign, "foreign".to_owned(), Labels::new(), vec![OWN_PORT])];
+    let mut parties = vec![harness_pod(Who::Foreign, "foreign".to_owned(), Labels::new(), vec![OWN_PORT])];
     for name in plan.look_alikes() {
         let ports =
             deployment.workload(name).map(|workload| workload.ports.iter().map(|port| port.port.value).collect());
         let labels = plan::labels_of(deployment, name);
-        parties.push(ours(Who::LookAlike(name.to_owned()), format!("like-{name}"), labels, ports.unwrap_or_default()));
+        parties.push(harness_pod(
+            Who::LookAlike(name.to_owned()),
+            format!("like-{name}"),
+            labels,
+            ports.unwrap_or_default(),
+        ));
     }
     for source in &plan.sources {
         if let Who::Stranger(namespace) = &source.who {
@@ -100,7 +105,7 @@ pub fn of(deployment: Deployment<'_>, plan: &Plan, names: &Names) -> Vec<Party> 
     parties
 }
 
-/// Stand-in pods of the pods of peers, whose namespaces may be there already, with others in them.
+/// Stand-in pods for peers, whose namespaces may already exist and contain other pods.
 pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StandInPod> {
     let called = plan.sources.iter().filter_map(|source| match &source.who {
         Who::Peer(name) => Some(name),
@@ -125,7 +130,7 @@ pub fn canaries(image: &str, names: &Names) -> Vec<Value> {
     vec![canary(asks, Labels::new(), &[]), canary(answers, canary_labels(), &[OWN_PORT])]
 }
 
-/// Namespaces that pods of ours need.
+/// Namespaces that the harness pods need.
 pub fn namespaces<'a>(parties: &'a [Party], peers: &'a [StandInPod], names: &'a Names) -> BTreeSet<&'a str> {
     let own = parties.iter().map(|party| party.namespace.as_str());
     own.chain(peers.iter().map(|peer| peer.namespace.as_str())).chain([names.namespace.as_str()]).collect()
@@ -137,7 +142,7 @@ impl Party {
     }
 }
 
-/// Whom a stand-in pod stands in for.
+/// The identity of a stand-in pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StandInPod {
     pub who: Who,
@@ -149,7 +154,7 @@ pub struct StandInPod {
 }
 
 impl StandInPod {
-    /// `template` is the pod template that the pods in question are made from, or one of them.
+    /// `template` is the pod template of the replaced pods, or one of those pods.
     pub fn new(who: Who, workload: &str, namespace: &str, template: &Value, names: &Names) -> Self {
         let labels: Labels = serde_json::from_value(template["metadata"]["labels"].clone()).unwrap_or_default();
         Self {
@@ -161,7 +166,7 @@ impl StandInPod {
         }
     }
 
-    /// The stand-in pod, controlled by an object of ours with that name and uid.
+    /// The stand-in pod, controlled by the harness ConfigMap with that name and uid.
     pub fn pod(&self, image: &str, (owner, uid): (&str, &str)) -> Value {
         let mut pod = pod(image, &self.namespace, &self.name, &self.labels, &[]);
         if let Some(account) = &self.account {
@@ -175,7 +180,7 @@ impl StandInPod {
     }
 }
 
-/// Labels that controllers give to the pods that they make.
+/// Whether a label is one that controllers add to their pods.
 fn is_of_controllers(key: &str) -> bool {
     const THEIRS: [&str; 6] = [
         "pod-template-hash",
@@ -201,7 +206,7 @@ pub fn would_receive(service: &Value, labels: &Labels) -> bool {
         && selector.iter().all(|(key, value)| labels.get(key) == Some(value))
 }
 
-/// A pod that stays, answers on some ports, and has the agent.
+/// An idle agent pod that listens on some ports.
 pub fn pod(image: &str, namespace: &str, name: &str, labels: &Labels, listen: &[u16]) -> Value {
     let mut args = vec!["idle".to_owned(), format!("--seconds={LIVES_FOR}")];
     if !listen.is_empty() {
@@ -236,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_twin_has_the_identity_and_neither_traffic_nor_another_controller() {
+    fn stand_in_has_the_identity_but_no_traffic_and_is_not_adopted() {
         let pod = stand_in().pod("agent:1", ("stand-ins", "u-1"));
         assert_eq!(pod["metadata"]["labels"], json!({"app": "backup"}));
         assert_eq!(pod["spec"]["containers"][0]["image"], "agent:1");
@@ -247,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_service_that_publishes_what_is_not_ready_would_reach_a_twin() {
+    fn only_a_service_with_not_ready_addresses_would_reach_a_stand_in() {
         let service = |publishes: bool, app: &str| json!({"spec": {"publishNotReadyAddresses": publishes, "selector": {"app": app}}});
         for (service, receives) in [
             (service(true, "backup"), true),
@@ -260,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn look_alikes_listen_where_their_models_do() {
+    fn look_alikes_listen_on_the_imitated_workloads_ports() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let (deployment, network) = (contract.deployment(None).unwrap(), contract.network.as_ref().unwrap());
         let plan = Plan::of(deployment, network, &[]);

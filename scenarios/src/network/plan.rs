@@ -1,5 +1,5 @@
 //! The matrix as a plan: every source, every destination with its ports, and what the contract expects of each cell.
-//! Nothing here looks at a cluster, and nothing at the policies under test.
+//! It depends on neither a cluster nor the policies under test.
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Labels;
@@ -11,44 +11,44 @@ use std::collections::BTreeSet;
 /// one.
 const UNDOCUMENTED: [u16; 4] = [4444, 5555, 54_321, 54_322];
 
-/// The port on which pods of our own accept connections.
+/// The port on which harness pods accept connections.
 pub const OWN_PORT: u16 = 7070;
 
 const DNS_PORT: u16 = 53;
 const API_PORT: u16 = 443;
-/// The kubelet's.
+/// The kubelet's port.
 const NODE_PORT: u16 = 10_250;
 
-/// Whose identity probes have.
+/// The identity of a probe's source or destination pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Who {
     /// The pods of a serving workload.
     Pods(String),
-    /// Pods of a Job or CronJob, which come and go: a stand-in pod stands in for them.
+    /// The short-lived pods of a Job or CronJob, represented by a stand-in pod.
     Jobs(String),
     /// A pod without labels in a namespace of the system.
     Stranger(String),
-    /// A pod without labels in a namespace of ours.
+    /// A pod without labels in a harness namespace.
     Foreign,
-    /// A pod in a namespace of ours with the labels of a workload.
+    /// A pod in a harness namespace with the labels of a workload.
     LookAlike(String),
-    /// A pod where a peer of the contract stands.
+    /// A pod with the namespace and labels of a peer in the contract.
     Peer(String),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// As reports call it.
+    /// The name in reports.
     pub name: String,
-    /// As the contract's rows call it; `None` for somebody whom no row means.
+    /// The name in the contract's rows; `None` if no row refers to it.
     pub known_as: Option<String>,
     pub who: Who,
 }
 
-/// What is reached for.
+/// The kind of a destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum What {
-    /// Every pod of a workload, or one of ours.
+    /// Every pod of a workload, or a harness pod.
     Pods(Who),
     /// The Service in front of a workload.
     Service {
@@ -57,9 +57,9 @@ pub enum What {
     },
     Dns,
     ApiServer,
-    /// A node that is not the source's own, which every pod may reach.
+    /// A node other than the source's own (a pod can always reach its own node).
     Nodes,
-    /// A host outside the cluster, by its place in what the cluster offers.
+    /// A host outside the cluster, by its index in the cluster's outside hosts.
     Outside(usize),
 }
 
@@ -92,7 +92,7 @@ pub struct Plan {
     pub sources: Vec<Source>,
     pub destinations: Vec<Destination>,
     pub cells: Vec<Planned>,
-    /// The port on which nobody listens.
+    /// A port on which nothing listens.
     pub undocumented: u16,
 }
 
@@ -105,7 +105,7 @@ impl Plan {
         let mut cells = Vec::new();
         for (source, from) in sources.iter().enumerate() {
             for (destination, to) in destinations.iter().enumerate() {
-                // A pod of ours reaches itself, whatever policies say.
+                // A harness pod can always reach itself, regardless of policies.
                 if matches!(&to.what, What::Pods(who) if *who == from.who && !matches!(who, Who::Pods(_))) {
                     continue;
                 }
@@ -119,7 +119,7 @@ impl Plan {
         Self { sources, destinations, cells, undocumented }
     }
 
-    /// The look-alikes that pods have to be made for.
+    /// The workloads that need a look-alike pod.
     pub fn look_alikes<'a>(&'a self) -> BTreeSet<&'a str> {
         let sources = self.sources.iter().map(|source| &source.who);
         let targets = self.destinations.iter().filter_map(|destination| match &destination.what {
@@ -140,12 +140,12 @@ fn undocumented(deployment: Deployment<'_>) -> u16 {
     UNDOCUMENTED.into_iter().find(|port| !documented.contains(port)).unwrap_or(UNDOCUMENTED[0])
 }
 
-/// Namespaces in which somebody is restricted.
+/// The namespaces of the deployment's workloads.
 fn namespaces<'a>(deployment: Deployment<'a>) -> BTreeSet<&'a str> {
     deployment.workloads().map(|workload| workload.namespace.value.as_str()).collect()
 }
 
-/// Workloads whose labels open a door to a restricted destination: a foreigner may try them.
+/// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
 fn worth_imitating_as_source<'a>(deployment: Deployment<'a>, network: &Network) -> Vec<&'a Workload> {
     let rules = network.ingress.iter().filter(|rule| rule.to.iter().any(|to| network.restricts_ingress(&to.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
@@ -167,8 +167,8 @@ fn stranger_name(namespace: &str) -> String {
     format!("an unlabelled pod in {namespace}")
 }
 
-/// The peer that every pod of a namespace is, also one without labels.
-fn everybody_in(network: &Network, namespace: &str) -> Option<String> {
+/// The peer that matches every pod of a namespace, including unlabelled ones.
+fn namespace_wide_peer(network: &Network, namespace: &str) -> Option<String> {
     let peer = network.peers.iter().find(|peer| peer.labels.is_empty() && peer.namespace == namespace);
     peer.map(|peer| peer.name.value.clone())
 }
@@ -183,7 +183,7 @@ fn sources(deployment: Deployment<'_>, network: &Network) -> Vec<Source> {
     });
     let unknown = |name: String, who: Who| Source { name, known_as: None, who };
     let strangers = namespaces(deployment).into_iter().map(|namespace| Source {
-        known_as: everybody_in(network, namespace),
+        known_as: namespace_wide_peer(network, namespace),
         ..unknown(stranger_name(namespace), Who::Stranger(namespace.to_owned()))
     });
     let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), Who::Foreign));
@@ -226,7 +226,7 @@ fn destinations(
     };
     for namespace in namespaces(deployment) {
         let stranger = unknown(stranger_name(namespace), Who::Stranger(namespace.to_owned()), vec![tcp(OWN_PORT)]);
-        all.push(Destination { known_as: everybody_in(network, namespace), ..stranger });
+        all.push(Destination { known_as: namespace_wide_peer(network, namespace), ..stranger });
     }
     all.push(unknown(FOREIGN_NAME.to_owned(), Who::Foreign, vec![tcp(OWN_PORT)]));
     for workload in worth_imitating_as_destination(deployment, network) {
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bundled_matrix_says_what_the_guide_says() {
+    fn the_bundled_matrix_matches_the_guide() {
         let plan = plan();
         for (from, to, port, says) in [
             ("cordum-api-gateway", "cordum-redis", 6379, "allowed"),
@@ -319,19 +319,19 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_is_the_peer_that_every_pod_of_its_namespace_is() {
+    fn an_unlabelled_pod_matches_a_namespace_wide_peer() {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
         let network = contract.network.as_mut().unwrap();
         network.peers[0].namespace = "cordum".to_owned();
         network.peers[0].labels.clear();
-        let everybody = network.peers[0].name.value.clone();
+        let peer_name = network.peers[0].name.value.clone();
         let plan = Plan::of(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
         let stranger = plan.sources.iter().find(|source| source.name == "an unlabelled pod in cordum").unwrap();
-        assert_eq!(stranger.known_as, Some(everybody));
+        assert_eq!(stranger.known_as, Some(peer_name));
     }
 
     #[test]
-    fn every_source_is_asked_about_every_destination_but_itself() {
+    fn every_source_probes_every_destination_but_itself() {
         let plan = plan();
         let ports: usize = plan.destinations.iter().map(|destination| destination.ports.len()).sum();
         let own: usize = plan
@@ -344,6 +344,6 @@ mod tests {
             .map(|destination| destination.ports.len())
             .sum();
         assert_eq!(plan.cells.len(), plan.sources.len() * ports - own);
-        assert_eq!(plan.look_alikes().len(), 11, "everybody with a row of his own can be imitated");
+        assert_eq!(plan.look_alikes().len(), 11, "every workload with its own row can be imitated");
     }
 }

@@ -1,5 +1,5 @@
-//! What the NetworkPolicy objects of the cluster say of one connection: for a person who looks for the cause of a
-//! difference; no outcome follows from it.
+//! Evaluates the cluster's NetworkPolicy objects for one connection, to help diagnose a difference. No outcome depends
+//! on it.
 
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::network::Protocol;
@@ -45,7 +45,7 @@ impl Subject {
     }
 }
 
-/// One end of a connection. Of an address that is rewritten on its way nothing is known.
+/// One end of a connection. Both fields are `None` for an address that is rewritten in transit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct End {
     pub pod: Option<Subject>,
@@ -70,7 +70,7 @@ struct Connection<'a> {
 }
 
 impl Policies {
-    /// What they make of a connection at each end that is a pod.
+    /// The effect of the policies on a connection, at each end that is a pod.
     pub fn explain(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Vec<PolicyEffect> {
         let ends = [
             (from, to, Direction::Egress, ConnectionEnd::Source),
@@ -103,7 +103,7 @@ impl Policies {
         decisive.unwrap_or_else(|| PolicyEffect::not_selected(end))
     }
 
-    /// Whether a rule of the policy lets the connection pass. `None` where that hangs on an address that is not known.
+    /// Whether a rule of the policy allows the connection. `None` if that depends on an unknown address.
     fn admits(&self, policy: &NetworkPolicy, direction: Direction, connection: Connection<'_>) -> Option<bool> {
         let spec = policy.spec.clone().unwrap_or_default();
         let rules: Vec<(Vec<NetworkPolicyPeer>, Vec<NetworkPolicyPort>)> = match direction {
@@ -150,7 +150,7 @@ fn unwrapped<P, Q>((peers, ports): Lists<P, Q>) -> (Vec<P>, Vec<Q>) {
     (peers.unwrap_or_default(), ports.unwrap_or_default())
 }
 
-/// Whether a policy has a say on a pod in a direction.
+/// Whether a policy applies to a pod in a direction.
 fn selects(policy: &NetworkPolicy, subject: &Subject, direction: Direction) -> bool {
     let selector = policy.spec.as_ref().and_then(|spec| spec.pod_selector.as_ref());
     policy.namespace().as_deref() == Some(&subject.namespace)
@@ -168,7 +168,7 @@ fn acts_on(policy: &NetworkPolicy, direction: Direction) -> bool {
     }
 }
 
-/// A port of the destination, by number, by range, or by the name that its pod gives it.
+/// Whether a policy port matches the destination port, by number, range or name.
 fn is_port(wanted: &NetworkPolicyPort, connection: Connection<'_>) -> bool {
     let protocol = wanted.protocol.as_deref().unwrap_or("TCP");
     let port = i32::from(connection.port);

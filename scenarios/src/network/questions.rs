@@ -1,4 +1,4 @@
-//! What is asked: of whom, by whom, and who answers for whom. Pure.
+//! Computes the probes and control probes that each member runs. Pure.
 
 use super::members::{Member, Members};
 use super::plan::{Plan, Planned, What, Who};
@@ -14,7 +14,7 @@ use gauntlet_core::matrix::{NotProbed, Seen};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// A matrix with everybody in place.
+/// A matrix whose members are all deployed.
 pub struct Questions<'a> {
     pub network: &'a Network,
     pub plan: &'a Plan,
@@ -23,7 +23,7 @@ pub struct Questions<'a> {
 }
 
 impl Questions<'_> {
-    /// Every probe of a cell: who asks, and what.
+    /// Every probe of a cell, with its source and target.
     pub fn probes(&self, cell: &Planned) -> Vec<(usize, &Member, Target, Option<usize>)> {
         let resolved = &self.resolved[cell.destination];
         let mut probes = Vec::new();
@@ -43,7 +43,8 @@ impl Questions<'_> {
         wanted
     }
 
-    /// Those who may reach a target; every pod itself; and for what is no restricted pod, somebody without any policy.
+    /// The control probes: from sources allowed to reach a target, from every pod to itself, and from a pod without
+    /// policies to targets other than restricted pods.
     pub fn controls(&self) -> ProbeRequests {
         let mut wanted = ProbeRequests::new();
         for cell in self.plan.cells.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
@@ -74,18 +75,18 @@ impl Questions<'_> {
         wanted
     }
 
-    /// What is asked once more, with more patience: silence or a refusal where an answer was due, since policies admit new pods
-    /// only after a moment, and names that were not resolved.
+    /// The probes to retry with a longer timeout: allowed ones that timed out or were refused, since policies admit new
+    /// pods with a delay, and those whose name did not resolve.
     pub fn retry_candidates(&self, sweep: &Sweep) -> ProbeRequests {
         let mut wanted = ProbeRequests::new();
         for cell in &self.plan.cells {
-            let again = match cell.expected {
+            let retry_on = match cell.expected {
                 Expected::Allowed(_) => [Seen::Refused, Seen::Timeout, Seen::Unresolved].as_slice(),
                 Expected::Denied(_) => &[Seen::Unresolved],
                 Expected::Open(_) => &[],
             };
             for (prober, _, target, _) in self.probes(cell) {
-                if again.contains(&sweep.of(prober, &target)) {
+                if retry_on.contains(&sweep.of(prober, &target)) {
                     wanted.entry(prober).or_default().insert(target);
                 }
             }
@@ -104,7 +105,7 @@ impl Questions<'_> {
                 let behind: Vec<Target> = behind.map(|member| Target::new(&member.address, port, protocol)).collect();
                 for way in &resolved.ways {
                     let target = targets::target(way, port, protocol);
-                    // A Service answers as the pods behind it do, where nobody may use it.
+                    // If no source may use a Service, the pods behind it serve as its control.
                     let of = |sweep: &BTreeMap<Target, Seen>| {
                         std::iter::once(&target).chain(&behind).find_map(|target| sweep.get(target).copied())
                     };
@@ -130,8 +131,8 @@ impl Questions<'_> {
     }
 }
 
-/// Whether somebody has to listen on a port of what is reached for: the contract documents it. A listener in place of a program
-/// answers only on ports that the manifests name, so elsewhere its refusal says nothing.
+/// Whether a destination must listen on a port because the contract documents it. A stand-in listener answers only on
+/// ports declared in the manifests, so a refusal on other ports proves nothing.
 pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &What, port: u16) -> bool {
     let (What::Pods(Who::Pods(workload)) | What::Service { workload, .. }) = what else { return false };
     let mut documented = deployment.workload(workload).into_iter().flat_map(|workload| &workload.ports);
@@ -142,7 +143,7 @@ pub fn must_listen(deployment: Deployment<'_>, objects: &[Value], what: &What, p
     is_documented && (containers.iter().any(declares) || !containers.iter().any(|it| images::is_listener(it)))
 }
 
-/// The best answer that each target gave in a sweep of controls. One that may be asked by several is known by any.
+/// The best result for each target in a sweep of control probes, from any source.
 fn answered(sweep: &Sweep) -> BTreeMap<Target, Seen> {
     let mut answers = BTreeMap::new();
     for ((_, target), seen) in &sweep.seen {

@@ -1,4 +1,4 @@
-//! Asking: all targets of one prober in one command, all probers at once.
+//! Runs probes: all targets of one prober in one command, and all probers concurrently.
 
 use super::members::Member;
 use futures::future::join_all;
@@ -9,10 +9,10 @@ use gauntlet_core::matrix::Seen;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// What each prober, by its place among the members, is to ask.
+/// The targets of each prober, by its index among the members.
 pub type ProbeRequests = BTreeMap<usize, BTreeSet<Target>>;
 
-/// What came of it.
+/// The results of a sweep.
 #[derive(Debug, Clone, Default)]
 pub struct Sweep {
     pub seen: BTreeMap<(usize, Target), Seen>,
@@ -26,14 +26,14 @@ impl Sweep {
     }
 }
 
-/// Asks everything that is wanted, each by a new connection.
-pub async fn ask(access: &Access, members: &[Member], wanted: &ProbeRequests, patience: Duration) -> Sweep {
+/// Runs all requested probes, each on a new connection.
+pub async fn ask(access: &Access, members: &[Member], wanted: &ProbeRequests, timeout: Duration) -> Sweep {
     let asked = wanted.iter().filter(|(_, targets)| !targets.is_empty()).filter_map(|(prober, targets)| {
         let member = members.get(*prober)?;
         let targets: Vec<Target> = targets.iter().cloned().collect();
         Some(async move {
             let place = ContainerRef { namespace: &member.namespace, pod: &member.pod, container: &member.container };
-            let answers = probe::probe(access, place, &targets, patience).await;
+            let answers = probe::probe(access, place, &targets, timeout).await;
             (*prober, targets, answers)
         })
     });
@@ -41,7 +41,7 @@ pub async fn ask(access: &Access, members: &[Member], wanted: &ProbeRequests, pa
     for (prober, targets, answers) in join_all(asked).await {
         match answers {
             Ok(answers) => sweep.seen.extend(targets.into_iter().map(|target| (prober, target)).zip(answers)),
-            Err(trouble) => sweep.errors.push(trouble.message),
+            Err(error) => sweep.errors.push(error.message),
         }
     }
     sweep

@@ -1,4 +1,4 @@
-//! From the plan's destinations to addresses in the cluster at hand.
+//! Resolves the plan's destinations to addresses in the cluster.
 
 use super::members::{Member, Members};
 use super::plan::{Destination, ExternalHost, Plan, What};
@@ -18,21 +18,21 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone)]
 pub struct Way {
     pub host: String,
-    /// The pod that is reached, by its place among the members.
+    /// The target pod, by its index among the members.
     pub pod: Option<usize>,
     /// The node that is reached.
     pub node: Option<String>,
-    /// Ports that are there, each with the one on which the way offers it; `None` for all that are documented, as they are.
+    /// Maps each available pod port to the port that exposes it; `None` for all documented ports, unmapped.
     pub ports: Option<BTreeMap<u16, u16>>,
 }
 
-/// A destination as the cluster has it.
+/// A destination resolved in the cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Resolved {
     pub ways: Vec<Way>,
-    /// What policies see there, where it is no member.
+    /// Its identity for policies, if it is not a member.
     pub end: End,
-    /// The pods behind a Service, by their places among the members.
+    /// The pods behind a Service, by their indexes among the members.
     pub behind: Vec<usize>,
 }
 
@@ -45,7 +45,7 @@ pub fn beyond(ctx: &ScenarioContext) -> Vec<ExternalHost> {
 /// Resolves every destination of a plan. One that the cluster does not have has no ways.
 ///
 /// # Errors
-/// The API does not answer.
+/// An API request failed.
 pub async fn resolve(ctx: &ScenarioContext, plan: &Plan, members: &Members) -> Result<Vec<Resolved>, Error> {
     let mut resolved = Vec::new();
     for destination in &plan.destinations {
@@ -77,7 +77,7 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
                 ..Resolved::default()
             }
         }
-        // Wherever it really is: to policies it is the pods behind its Service.
+        // Wherever DNS really runs, policies see it as the pods behind its Service.
         What::Dns => Resolved { end: End { pod: Some(dns_pod()), address: None }, ..only(dns(ctx).await?) },
         What::ApiServer => only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None))),
         What::Nodes => {
@@ -105,7 +105,7 @@ async fn get(ctx: &ScenarioContext, namespace: &str, name: &str) -> Result<Optio
     api.get_opt(name).await.with_context(|| format!("cannot look for Service {namespace}/{name}"))
 }
 
-/// The Service that every cluster calls its DNS by label, whatever its name.
+/// The address of the cluster's DNS Service, found by label since its name varies.
 async fn dns(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
     let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), "kube-system");
     let list = api.list(&ListParams::default().labels("k8s-app=kube-dns")).await;
@@ -121,7 +121,7 @@ fn dns_pod() -> Subject {
 fn host(service: &Service, pod: Option<&str>) -> String {
     let address = service.spec.as_ref().and_then(|spec| spec.cluster_ip.clone());
     let named = || format!("{}.{}.svc", service.name_any(), service.namespace().unwrap_or_default());
-    // A headless Service leads to the addresses of its pods, also where a party may not ask DNS for them.
+    // A headless Service resolves to its pods; use a pod address, since a source may be denied DNS.
     let address = address.filter(|address| address != "None" && !address.is_empty()).or_else(|| pod.map(str::to_owned));
     address.unwrap_or_else(named)
 }
@@ -143,8 +143,8 @@ fn ports(service: &Service, subject: Option<&Subject>) -> BTreeMap<u16, u16> {
     ports.filter_map(pair).collect()
 }
 
-/// The ways of a destination that a source's pod has to try: not to itself, which no policy judges, so not through a
-/// Service that may send it there either; and of nodes one that is not its own, which every pod may reach.
+/// The ways that a source pod must probe. Excludes the pod itself, which no policy restricts, and any Service that may
+/// route back to it. For nodes, picks one other than its own, which a pod can always reach.
 pub fn ways_from<'a>(resolved: &'a Resolved, prober: usize, member: &Member, port: u16) -> Vec<&'a Way> {
     if resolved.behind.contains(&prober) {
         return vec![];
@@ -156,7 +156,7 @@ pub fn ways_from<'a>(resolved: &'a Resolved, prober: usize, member: &Member, por
     all.take(if is_node { 1 } else { usize::MAX }).collect()
 }
 
-/// The target that a way means on a port of the pods.
+/// The probe target for a way and a pod port.
 pub fn target(way: &Way, port: u16, protocol: Protocol) -> Target {
     let offered = way.ports.as_ref().and_then(|ports| ports.get(&port)).copied();
     Target::new(&way.host, offered.unwrap_or(port), protocol)
@@ -168,7 +168,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_service_is_asked_on_its_own_port_for_that_of_its_pods() {
+    fn a_service_is_probed_on_the_port_that_maps_to_the_pod_port() {
         let ports_of = |offered: serde_json::Value, address: &str| {
             let service = json!({"metadata": {"name": "web"}, "spec": {"clusterIP": address, "ports": offered}});
             let subject = Subject { ports: [("http".to_owned(), 8080)].into(), ..Subject::default() };

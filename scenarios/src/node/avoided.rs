@@ -1,5 +1,5 @@
-//! Whether clients are still sent to the pods of a lost node once the cluster has noticed. Until then some requests have to fail. From
-//! then on Services leave these pods out, unless they publish pods that are not ready.
+//! Checks that clients are no longer routed to a lost node's pods once the cluster has detected the loss. Until then
+//! some requests must fail. Afterwards Services exclude these pods, unless they publish not-ready addresses.
 
 use super::outage::{is_behind, node_of};
 use crate::workload::clients::SERVICES;
@@ -15,40 +15,41 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 use std::time::Duration;
 
-/// No cluster notices it sooner. A Service that may be without an answer for longer may still be so then.
+/// The earliest that any cluster detects a lost node. A Service whose objective allows longer unavailability may still
+/// be down then.
 const NOTICED_AFTER: Duration = Duration::from_secs(40);
 
-/// Other nodes learn a moment later where Services lead, and clients have to give up what is under way. In microseconds.
+/// Time for endpoint changes to reach other nodes and for in-flight requests to time out, in microseconds.
 const LEARNT_AFTER_US: u64 = 5_000_000;
 
-/// Answers of each Service that are awaited once the cluster has noticed: those of 15 s.
+/// Responses to await from each Service after detection: 15 s worth.
 const ANSWERS: u64 = 300;
 
 /// Services with all of their pods on the node do not answer before it is back.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// Of six pods one that is lost and still asked is more than that. Less may be noise.
+/// One lost pod of six that still receives requests exceeds this. Less may be noise.
 const FAILED_PERCENT: u64 = 15;
 
-/// Fewer requests show no share.
+/// The fewest requests that give a meaningful percentage.
 const FEWEST: u64 = 50;
 
-/// What clients did after the cluster had noticed.
+/// The clients' requests after the cluster detected the loss.
 pub struct AfterNotice {
-    /// Those that had pods to send them to.
+    /// The endpoints that had ready pods on other nodes.
     endpoints: Vec<Endpoint>,
     window: TimeWindow,
 }
 
 impl AfterNotice {
-    /// Lets clients go on for a while, where there is a Service of which it tells something.
+    /// Keeps the load running for a while, if there is a Service to which the check applies.
     pub async fn observe(ctx: &ScenarioContext, fleet: &Fleet<'_>, nodes: &[String]) -> Self {
         let from_us = now_us() + LEARNT_AFTER_US;
         let mut endpoints = spread(&ctx.endpoints, ctx.deployed_objects(), &ctx.view().snapshot(), nodes);
         if !endpoints.is_empty()
             && let Err(error) = fleet.progress(ANSWERS, ANSWERS_WITHIN).await
         {
-            ctx.note(format!("whether clients are still sent to lost pods is not looked at: {error}"));
+            ctx.note(format!("whether clients are still sent to lost pods is not checked: {error}"));
             endpoints.clear();
         }
         Self { endpoints, window: TimeWindow { from_us, to_us: now_us() } }
@@ -88,13 +89,13 @@ impl AfterNotice {
     }
 }
 
-/// Whether more requests failed than noise explains; nothing where there were too few.
+/// Whether more requests failed than noise explains; `None` if there were too few.
 fn is_too_much(failed: u64, of: u64) -> Option<bool> {
     (of >= FEWEST).then_some(failed * 100 > of * FAILED_PERCENT)
 }
 
-/// The Services with pods on these nodes and ready ones elsewhere. Clients of headless Services find pods by themselves, as long as DNS
-/// answers with what it has found before, and what is reached from outside has a proxy of its own in between.
+/// The Services with pods on these nodes and ready ones elsewhere. Excludes headless Services, whose clients pick pods
+/// from possibly cached DNS answers, and external endpoints, which have their own proxy.
 fn spread(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapshot, nodes: &[String]) -> Vec<Endpoint> {
     let is_lost = |pod: &Pod| node_of(pod).is_some_and(|node| nodes.contains(node));
     let is_headless = |endpoint: &Endpoint| {
@@ -119,7 +120,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn requests_fail_too_often_where_a_lost_pod_of_six_is_still_asked() {
+    fn one_lost_pod_of_six_still_in_use_exceeds_the_limit() {
         for (failed, of, expected) in [
             (0, 300, Some(false)),
             (45, 300, Some(false)),
@@ -133,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn only_services_with_ready_pods_on_other_nodes_tell_whether_lost_pods_are_avoided() {
+    fn only_services_with_ready_pods_on_other_nodes_are_checked() {
         let pod = |(node, status): &(&str, &str)| -> Arc<Pod> {
             let pod = json!({
                 "metadata": {"namespace": "shop", "name": node, "labels": {"app": "web"}},

@@ -1,4 +1,4 @@
-//! Which nodes a scenario takes away: those whose loss hurts the deployment most.
+//! Chooses the nodes to stop: those whose loss affects the deployment most.
 
 use super::outage::{is_behind, node_of};
 use gauntlet_cluster::ready;
@@ -13,14 +13,14 @@ pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&
     Placement::of(ctx).hardest(groups)
 }
 
-/// The node of each of some pods; `None` for one that has none yet.
+/// The node of each pod in a set; `None` for an unscheduled pod.
 type Nodes = Vec<Option<String>>;
 
 /// Where the pods of a deployment are.
 struct Placement {
-    /// Of each Service with several replicas.
+    /// One entry per Service with several replicas.
     services: Vec<Nodes>,
-    /// Of each workload with several pods: workers have no Service.
+    /// One entry per workload with several pods, since workers have no Service.
     workloads: Vec<Nodes>,
     stores: Vec<Nodes>,
     all: Nodes,

@@ -1,5 +1,5 @@
-//! `node.loss`, `node.freeze`, `node.isolation`: the node whose loss hurts most is stopped, stands still or is cut off until the
-//! cluster has noticed, and comes back. They need no contract.
+//! `node.loss`, `node.freeze`, `node.isolation`: the node whose loss has the most impact is stopped, frozen or
+//! partitioned until the cluster detects it, then restored. They need no contract.
 
 use super::choice::hardest;
 use super::outage::lose;
@@ -10,7 +10,7 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 
-/// A node goes out of service, in one way.
+/// A scenario with one kind of node outage.
 pub struct NodeLoss {
     name: &'static str,
     summary: &'static str,
@@ -27,14 +27,14 @@ pub static LOSS: NodeLoss = NodeLoss {
 
 pub static FREEZE: NodeLoss = NodeLoss {
     name: "node.freeze",
-    summary: "a node stands still until its pods are given up, and goes on: others take their place, and none is left over",
+    summary: "a node is frozen until its pods are evicted, then resumes: they are replaced, and none is left over",
     outage: Outage::Freeze,
     situation: Situation::NodeFrozen,
 };
 
 pub static ISOLATION: NodeLoss = NodeLoss {
     name: "node.isolation",
-    summary: "a node is cut off until its pods are given up, and comes back: others take their place, and none is left over",
+    summary: "a node is cut off until its pods are evicted, then reconnected: they are replaced, and none is left over",
     outage: Outage::Disconnect,
     situation: Situation::NodeIsolated,
 };
@@ -59,7 +59,7 @@ impl Scenario for NodeLoss {
         false
     }
 
-    /// One of them tells most of it.
+    /// `node.loss` alone covers most of what the three find.
     fn takes_long(&self) -> bool {
         self.outage != Outage::Stop
     }

@@ -1,11 +1,11 @@
 //! Losing nodes.
 //!
-//! - [`loss`]: one is stopped, stands still or is cut off until the cluster has noticed, and comes back
+//! - [`loss`]: one node is stopped, frozen or partitioned until the cluster detects it, then restored
 //! - [`zone`]: all nodes of a zone are stopped
-//! - [`power_loss`]: all nodes of the stores are without power at once
-//! - `outage`: what the first two have in common
+//! - [`power_loss`]: all nodes of the stores lose power at once
+//! - `outage`: code shared by `loss` and `zone`
 //! - `choice`: which nodes are lost
-//! - `avoided`: whether clients are still sent to lost pods once the cluster has noticed
+//! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
 
 mod avoided;
 mod choice;

@@ -1,7 +1,8 @@
-//! What scenarios of lost nodes have in common: which nodes are lost, what happens meanwhile, and what must hold.
+//! Code shared by the node loss scenarios: the outage, what is observed during it, and the checks.
 //!
-//! Nodes that are stopped come back before their pods are given up, as after a restart. Pods of others go on, so these stay away
-//! until the cluster has put others in their place: then it shows whether both go on.
+//! Stopped nodes come back before their pods are evicted, as after a reboot. Pods on frozen or partitioned nodes
+//! survive, so those nodes stay out until the cluster has replaced the pods, which shows whether old and new pods both
+//! keep running.
 
 use super::avoided::AfterNotice;
 use crate::workload::tool::Tool;
@@ -9,7 +10,7 @@ use crate::workload::{Client, Writers, checks, start_asking};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{lost, ready};
+use gauntlet_cluster::{node_loss, ready};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::{Check, Error, Situation, expectation, names};
@@ -19,19 +20,19 @@ use kube::ResourceExt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// How long the cluster may take to call a node unreachable: its controller waits 40 s or 50 s for a sign of life
-/// (`--node-monitor-grace-period`), and looks every 5 s.
+/// How long the cluster may take to mark a node unreachable: its controller waits 40 s or 50 s for a heartbeat
+/// (`--node-monitor-grace-period`), and checks every 5 s.
 const NOTICED_WITHIN: Duration = Duration::from_secs(90);
 
-/// Until the cluster has noticed, connections go to dead pods too, and some clients need several tries.
+/// Until the cluster detects the loss, connections also go to dead pods, and some clients need several attempts.
 const LIMIT: Duration = Duration::from_secs(10);
 
-/// Takes nodes out of service until the cluster has noticed, lets them come back, and judges how the deployment took it.
+/// Takes nodes out of service until the cluster detects it, restores them, and judges the deployment's behaviour.
 pub async fn lose(ctx: &ScenarioContext, nodes: &[String], outage: Outage, situation: &Situation) -> Result<(), Error> {
     let others = OnceLock::new();
     let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
     if ctx.endpoints.is_empty() {
-        // Somebody on another node has to hear that these fall silent.
+        // A client on another node is needed to observe that these nodes stop responding.
         Tool::client(ctx, &Client::Services(&[])).await?;
     }
     let (control, writers) = Writers::start(ctx, &others, control).await?;
@@ -54,7 +55,7 @@ pub async fn lose(ctx: &ScenarioContext, nodes: &[String], outage: Outage, situa
     let is_steady = ctx.check_steady_state(&check(names::STEADY_STATE), within).await;
     if stays_away && is_steady {
         let unmet = |snapshot: &Snapshot| left_over(&ctx.workloads, snapshot);
-        ctx.check_until(check(names::NONE_LEFT_OVER), "pods that were given up to end", within, unmet).await;
+        ctx.check_until(check(names::NONE_LEFT_OVER), "evicted pods to terminate", within, unmet).await;
     }
     let histories = fleet.finish().await?;
     let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
@@ -65,7 +66,7 @@ pub async fn lose(ctx: &ScenarioContext, nodes: &[String], outage: Outage, situa
     Writers::conclude(writers, Some(is_steady)).await
 }
 
-/// Gives up the pods on these nodes as the cluster does after five minutes, and checks that others get their place.
+/// Evicts the pods on these nodes, as the cluster would after five minutes, and checks that they are replaced.
 async fn replace_elsewhere(
     ctx: &ScenarioContext,
     nodes: &[String],
@@ -73,17 +74,17 @@ async fn replace_elsewhere(
     within: Duration,
 ) -> Result<(), Error> {
     let pods = on_nodes(&ctx.workloads, &ctx.view().snapshot(), nodes);
-    let given_up: Vec<Arc<Pod>> = pods.iter().filter(|pod| lost::is_given_up(pod)).cloned().collect();
+    let given_up: Vec<Arc<Pod>> = pods.iter().filter(|pod| node_loss::is_given_up(pod)).cloned().collect();
     let movable = movable(&ctx.workloads, &ctx.view().snapshot(), nodes);
-    lost::give_up(ctx.access(), &given_up).await?;
+    node_loss::give_up(ctx.access(), &given_up).await?;
     let unmet = |snapshot: &Snapshot| unplaced(&movable, snapshot, nodes);
-    ctx.check_until(check, "others in the place of pods that are given up", within, unmet).await;
+    ctx.check_until(check, "replacements for evicted pods", within, unmet).await;
     Ok(())
 }
 
 async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Error> {
-    let what = format!("{} to be called unreachable", nodes.join(" and "));
-    let is_noticed = |snapshot: &Snapshot| match nodes.iter().find(|node| !lost::is_noticed(snapshot, node)) {
+    let what = format!("{} to be marked unreachable", nodes.join(" and "));
+    let is_noticed = |snapshot: &Snapshot| match nodes.iter().find(|node| !node_loss::is_noticed(snapshot, node)) {
         Some(node) => Err(format!("{node} is not")),
         None => Ok(()),
     };
@@ -107,8 +108,8 @@ fn on_nodes(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Ve
     pods.filter(|pod| node_of(pod).is_some_and(|node| nodes.contains(node))).cloned().collect()
 }
 
-/// The workloads whose pods other nodes can take as long as nobody knows what became of these: those of StatefulSets wait for
-/// the end of the old ones, and volumes may wait for their node.
+/// The workloads whose pods can be replaced on other nodes while the old pods' state is unknown. StatefulSets wait for
+/// the old pods to terminate, and volumes may be bound to their node.
 fn movable(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Vec<Workload> {
     let has_claim = |pod: &Arc<Pod>| {
         let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
@@ -116,13 +117,13 @@ fn movable(workloads: &[Workload], snapshot: &Snapshot, nodes: &[String]) -> Vec
     };
     let can_move = |workload: &&Workload| {
         let pods = on_nodes(std::slice::from_ref(workload), snapshot, nodes);
-        workload.kind == "Deployment" && pods.iter().all(|pod| lost::is_given_up(pod) && !has_claim(pod))
+        workload.kind == "Deployment" && pods.iter().all(|pod| node_loss::is_given_up(pod) && !has_claim(pod))
     };
     workloads.iter().filter(can_move).cloned().collect()
 }
 
-/// The workloads of which not all pods have a place on other nodes than these. Whether they are ready there is another question:
-/// what they need may have been lost with the nodes.
+/// The workloads with too few pods scheduled on nodes other than `lost`. Readiness is not required: their dependencies
+/// may have been lost with the nodes.
 fn unplaced(workloads: &[Workload], snapshot: &Snapshot, lost: &[String]) -> Vec<String> {
     let lacks = |workload: &Workload| {
         let stays = |pod: &&Arc<Pod>| pod.metadata.deletion_timestamp.is_none() && !ready::is_finished(pod);
@@ -138,17 +139,17 @@ fn unplaced(workloads: &[Workload], snapshot: &Snapshot, lost: &[String]) -> Vec
     workloads.iter().filter_map(lacks).collect()
 }
 
-/// Pods that should have ended, and workloads that have more pods than they ask for.
+/// Pods that should have terminated, and workloads with more pods than desired.
 fn left_over(workloads: &[Workload], snapshot: &Snapshot) -> Vec<String> {
     let of_workload = |workload: &Workload| {
-        // One whose containers have ended may still wait for somebody to let it go.
+        // A pod whose containers have exited may still be waiting for its deletion to finish.
         if let Some(pod) = workload.pods(snapshot).find(|pod| pod.metadata.deletion_timestamp.is_some()) {
-            return Some(format!("{} has not ended", pod.name_any()));
+            return Some(format!("{} is still terminating", pod.name_any()));
         }
         let wanted = usize::try_from(workload.counts(snapshot)?.1).unwrap_or_default();
         let is_counted = matches!(workload.kind.as_str(), "Deployment" | "StatefulSet");
         let (name, count) = (&workload.name, workload.pods(snapshot).filter(|pod| !ready::is_finished(pod)).count());
-        (is_counted && count > wanted).then(|| format!("{name} has {count} pods and asks for {wanted}"))
+        (is_counted && count > wanted).then(|| format!("{name} has {count} pods instead of {wanted}"))
     };
     workloads.iter().filter_map(of_workload).collect()
 }
@@ -179,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_was_given_up_and_its_replacement_must_not_both_stay() {
+    fn an_evicted_pod_and_its_replacement_must_not_both_remain() {
         let workloads = [Workload::new("Deployment", "ns", "api")];
         let plain = |_: &mut Value| {};
         let ending = |pod: &mut Value| pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
@@ -191,16 +192,16 @@ mod tests {
         for (pods, expected) in [
             (vec![pod("a", "n1", plain)], vec![]),
             (vec![pod("a", "n1", plain), pod("b", "n2", ended)], vec![]),
-            (vec![pod("a", "n1", plain), pod("b", "n2", plain)], vec!["api has 2 pods and asks for 1"]),
-            (vec![pod("a", "n1", plain), pod("b", "n2", ending)], vec!["b has not ended"]),
-            (vec![pod("a", "n1", plain), pod("b", "n2", held)], vec!["b has not ended"]),
+            (vec![pod("a", "n1", plain), pod("b", "n2", plain)], vec!["api has 2 pods instead of 1"]),
+            (vec![pod("a", "n1", plain), pod("b", "n2", ending)], vec!["b is still terminating"]),
+            (vec![pod("a", "n1", plain), pod("b", "n2", held)], vec!["b is still terminating"]),
         ] {
             assert_eq!(left_over(&workloads, &snapshot(pods)), expected);
         }
     }
 
     #[test]
-    fn a_pod_has_a_place_once_a_node_that_is_well_has_it() {
+    fn a_pod_is_placed_once_scheduled_on_a_healthy_node() {
         let workloads = [Workload::new("Deployment", "ns", "api")];
         let plain = |_: &mut Value| {};
         let ending = |pod: &mut Value| pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn only_pods_without_volumes_that_the_cluster_gives_up_have_to_move() {
+    fn only_evictable_pods_without_volumes_have_to_move() {
         let workloads = [Workload::new("Deployment", "ns", "api"), Workload::new("StatefulSet", "ns", "db")];
         let claim = |pod: &mut Value| {
             pod["spec"]["volumes"] = json!([{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}]);

@@ -1,8 +1,9 @@
-//! `store.power-loss`: all nodes with members of the contract's stores are without power at once. Where one member of several is lost, the
-//! others have what it had not yet written to its disk; here nobody has it.
+//! `store.power-loss`: all nodes with members of the contract's stores lose power at once. When one member of several
+//! is lost, the others still have its unsynced data; here no member does.
 //!
-//! Disks also get what nobody syncs, some time later. A pod of our own tells how much was lost of that: where it is less than a store may
-//! lose, the power is cut once more, since a store that never syncs could not be told from one that does.
+//! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
+//! less than a store may lose, the power is cut again, since a store that never syncs would be indistinguishable from
+//! one that does.
 
 use crate::volumes::own::OwnVolumes;
 use crate::workload::checks::{self, Allowance, Served};
@@ -26,17 +27,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The time until the next sync begins when the last one has ended, and a busy disk takes longer: Redis has fallen a second behind before
-/// it makes its clients wait.
+/// Allowance for sync lag: the sync interval starts when the last sync has finished, and a busy disk takes longer.
+/// Redis falls a second behind before it blocks its clients.
 const LATE: Duration = Duration::from_secs(1);
 
-/// Linux writes what is older by itself (`vm.dirty_expire_centisecs`): no store can lose more.
+/// Linux writes back older data by itself (`vm.dirty_expire_centisecs`), so no store can lose more.
 const WRITTEN_BACK: Duration = Duration::from_secs(30);
 
-/// So much more than a store may lose has to be lost of what nobody syncs.
-const TELLING: Duration = Duration::from_secs(2);
+/// The margin by which lost unsynced data must exceed a store's allowance for a cut to be conclusive.
+const MARGIN: Duration = Duration::from_secs(2);
 
-/// How often the power is cut at the most.
+/// The maximum number of power cuts.
 const CUTS: usize = 3;
 
 /// Operations of every client before a cut.
@@ -46,12 +47,12 @@ const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 /// Successes that show that a store serves again.
 const AT_WORK: u64 = 30;
 
-/// The pod and the claim that tell what disks have lost, and the note with it.
+/// The name of the pod and claim that measure lost unsynced data, and of the note with the result.
 const UNSYNCED: &str = "unsynced";
 const LOST: &str = "lost";
 
-/// Its node has started again by then.
-const TOLD_WITHIN: Duration = Duration::from_secs(90);
+/// Time for the measuring pod's node to restart.
+const REPORTED_WITHIN: Duration = Duration::from_secs(90);
 
 pub struct StorePowerLoss;
 
@@ -97,7 +98,7 @@ impl Scenario for StorePowerLoss {
 struct StoreOnDisk<'a> {
     store: &'a Store,
     client: Client<'a>,
-    /// What it acknowledged so long before a cut or less need not be there afterwards.
+    /// Writes acknowledged within this time before a cut may be lost.
     may_lose: Duration,
     allowance: Allowance,
     nodes: Vec<String>,
@@ -122,7 +123,7 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
         let pods = ready::pods_of(workload, snapshot);
         let client = Client::all(deployment).into_iter().find(|client| client.name() == store.name.value)?;
         let allowance = allowed(deployment, client).map(|(allowance, _)| allowance);
-        // Of several servers another one may take over, and nobody says what that one has to have.
+        // With several servers another may take over, and the contract does not say how much data it must have.
         let nothing = Allowance { plain_percent: 0.0, replicated: 0 };
         let allowance = allowance.or((deployment.replicas(workload) == 1).then_some(nothing))?;
         Some(StoreOnDisk {
@@ -143,17 +144,17 @@ fn claim_of(pod: &Arc<Pod>) -> Option<(String, String)> {
     Some((pod.metadata.namespace.clone()?, claim.claim_name.clone()))
 }
 
-/// What a store may lose that writes to disk so long after it has acknowledged something.
+/// How much a store may lose if it syncs within this time after acknowledging a write.
 fn may_lose(synced_within: Duration) -> Duration {
     if synced_within.is_zero() { Duration::ZERO } else { synced_within + LATE }
 }
 
 /// How long clients write before a cut, so that disks can lose more than any of the stores may.
 fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
-    may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + TELLING * 2
+    may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + MARGIN * 2
 }
 
-/// Starts the pod that tells what a disk like that of the store loses, beside one of its members.
+/// Starts the pod that measures data loss on a disk like the store's, on the node of one of its members.
 async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
     let (namespace, name) = &store.claim;
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
@@ -164,17 +165,17 @@ async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(),
     own.runs(UNSYNCED).await.map_err(Error::harness)
 }
 
-/// A power cut, as a disk saw it.
+/// A power cut, as measured on a disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Cut {
     /// Microseconds since 1970.
     at_us: u64,
-    /// What nobody had synced in this time before is lost.
+    /// Unsynced writes from this long before the cut were lost.
     lost_us: u64,
 }
 
 impl Cut {
-    /// From the two times of the note: up to when everything was on the disk, and when the power was cut.
+    /// Parses the note's two timestamps: the last write that reached the disk, and the power cut.
     fn parse(note: &str) -> Option<Self> {
         let (kept, at) = note.split_once(' ')?;
         let (kept_us, at_us): (u64, u64) = (kept.parse().ok()?, at.parse().ok()?);
@@ -182,11 +183,11 @@ impl Cut {
     }
 
     /// Whether a store that never syncs would have lost more than one that `may_lose` so much.
-    fn tells(self, may_lose: Duration) -> bool {
-        may_lose >= WRITTEN_BACK || self.lost_us >= micros(may_lose + TELLING)
+    fn is_conclusive(self, may_lose: Duration) -> bool {
+        may_lose >= WRITTEN_BACK || self.lost_us >= micros(may_lose + MARGIN)
     }
 
-    /// The time in which something may have been acknowledged that is lost. Nothing is acknowledged without power.
+    /// The window in which acknowledged writes may be lost. Nothing is acknowledged without power.
     fn excuses(self, may_lose: Duration) -> Option<TimeWindow> {
         let window =
             TimeWindow { from_us: self.at_us.saturating_sub(micros(may_lose)), to_us: self.at_us + micros(LATE) };
@@ -217,37 +218,38 @@ impl Trial<'_> {
             };
             let cut = self.cut(cuts.last().copied()).await?;
             cuts.push(cut);
-            let tells = self.stores.iter().all(|store| cuts.iter().any(|cut| cut.tells(store.may_lose)));
-            if tells || cuts.len() == CUTS || ctx.steady_state(within).await.is_err() {
+            let is_conclusive =
+                self.stores.iter().all(|store| cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)));
+            if is_conclusive || cuts.len() == CUTS || ctx.steady_state(within).await.is_err() {
                 break (observed.injected_us, observed.first_healed_us);
             }
-            ctx.note("disks had nearly everything that nobody had synced: the power is cut once more");
+            ctx.note("disks lost almost no unsynced data: cutting the power again");
         };
         let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::PowerCut);
         ctx.check_steady_state(&check, within).await;
         writers.fleet().await_service_of(is_store, AT_WORK, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
         let histories = writers.finish().await?;
-        // Nobody is served without power.
+        // No client can be served without power.
         let limit = within + Duration::from_micros(healed_us.saturating_sub(injected_us));
         self.stores.iter().for_each(|store| judge(ctx, &histories, store, &cuts, (window, limit)));
         Ok(())
     }
 
-    /// What the last cut took from the disk, which had a note of the one `before`. That they differ tells them apart: a note has the time
-    /// of the last sync, which may be earlier than that of the fault.
+    /// Reads the note of the latest cut, waiting until it differs from the one `before`. The fault's time cannot
+    /// identify the note: it has the time of the last sync, which may be earlier.
     async fn cut(&self, before: Option<Cut>) -> Result<Cut, Error> {
         let look = async || {
             let note = self.own.read(UNSYNCED, LOST).await.map_err(|error| error.message)?;
             let cut = note.as_deref().and_then(Cut::parse).filter(|cut| Some(*cut) != before);
-            cut.ok_or_else(|| "its pod has not started again".to_owned())
+            cut.ok_or_else(|| "its pod has not restarted".to_owned())
         };
-        let told = self.ctx.poll_until("a disk to tell what it has lost", TOLD_WITHIN, look).await;
-        told.map_err(|late| Error::harness(late.to_string()))
+        let reported = self.ctx.poll_until("a report of the disk's lost writes", REPORTED_WITHIN, look).await;
+        reported.map_err(|late| Error::harness(late.to_string()))
     }
 }
 
-/// Whether clients of the store are served again, and find what it had to have on its disks.
+/// Checks that the store's clients are served again, and that data that had to be on disk survived.
 fn judge(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -259,7 +261,7 @@ fn judge(
     let metric = Some(names::LONGEST_UNAVAILABILITY);
     let served = Served { client: store.name(), groups: None, window, limit, metric };
     checks::served(ctx, histories, check(names::SERVED_AGAIN), served);
-    if !cuts.iter().any(|cut| cut.tells(store.may_lose)) {
+    if !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {
         let lost_us = cuts.iter().map(|cut| cut.lost_us).max().unwrap_or_default();
         let reason = NotObserved::DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) };
         let is_stream = matches!(store.store.kind, StoreKind::NatsJetstream { .. });
@@ -278,11 +280,11 @@ mod tests {
     const SECOND: u64 = 1_000_000;
 
     #[test]
-    fn a_cut_tells_of_a_store_where_disks_lose_more_than_it_may() {
+    fn a_cut_is_conclusive_if_disks_lose_more_than_the_store_may() {
         let cut = Cut::parse("00000000000005000000 00000000000012000000").unwrap();
         assert_eq!(cut, Cut { at_us: 12 * SECOND, lost_us: 7 * SECOND });
         for (synced_within, expected) in [(0, true), (1, true), (4, true), (5, false), (120, true)] {
-            assert_eq!(cut.tells(may_lose(Duration::from_secs(synced_within))), expected, "{synced_within}");
+            assert_eq!(cut.is_conclusive(may_lose(Duration::from_secs(synced_within))), expected, "{synced_within}");
         }
         assert_eq!(Cut::parse(""), None);
     }
@@ -322,10 +324,10 @@ mod tests {
     }
 
     #[test]
-    fn clients_write_for_long_enough_that_a_cut_can_tell() {
+    fn clients_write_long_enough_for_a_conclusive_cut() {
         let may_lose = [0, 2, 120].map(Duration::from_secs);
         let writing = writing_time(may_lose.into_iter());
         assert!(writing < WRITTEN_BACK);
-        assert!(may_lose.iter().all(|time| Cut { at_us: 0, lost_us: micros(writing) }.tells(*time)));
+        assert!(may_lose.iter().all(|time| Cut { at_us: 0, lost_us: micros(writing) }.is_conclusive(*time)));
     }
 }

@@ -1,10 +1,10 @@
-//! `zone.loss`: all nodes of the zone whose loss hurts most are stopped until the cluster has noticed, and come back. It needs no
-//! contract.
+//! `zone.loss`: all nodes of the zone whose loss has the most impact are stopped until the cluster detects it, then
+//! restarted. It needs no contract.
 
 use super::choice::hardest;
 use super::outage::lose;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
-use gauntlet_cluster::lost::{ZONE, zones};
+use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -30,7 +30,7 @@ impl Scenario for ZoneLoss {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        // Without a contract, what runs tells whether anybody asks for it.
+        // Without a contract, the running pods determine whether zone spreading is requested.
         if !deployment.contract.promises.is_empty() && !is_promised(deployment) {
             return Err("no promise of this overlay is about zones".to_owned());
         }
@@ -95,7 +95,7 @@ fn groups(zones: &BTreeMap<String, String>) -> Option<Vec<Vec<String>>> {
     (has_others && !groups.is_empty()).then_some(groups)
 }
 
-/// The workloads with several pods that ask to be spread over zones; the zone where all of them are, if they are not.
+/// The workloads with several pods that request zone spreading, each with `Err(zone)` if all its pods are in one zone.
 fn spreads(
     workloads: &[Workload],
     snapshot: &Snapshot,
@@ -114,7 +114,7 @@ fn spreads(
     workloads.iter().filter_map(spread).collect()
 }
 
-/// Whether a pod asks, firmly or not, to be in another zone than others.
+/// Whether a pod requires or prefers spreading over zones.
 fn wants_zones(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut constraints = spec.topology_spread_constraints.iter().flatten();
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_several_zones_must_be_in_more_than_one() {
+    fn workloads_that_request_zone_spreading_must_span_zones() {
         let constraint = json!({"topologySpreadConstraints": [
             {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "ScheduleAnyway"}]});
         let term = json!({"weight": 1, "podAffinityTerm": {"topologyKey": ZONE}});

@@ -1,5 +1,5 @@
-//! `postgres.connections`: as many connections are opened as the pools of all pods have together, at the autoscalers' maximum
-//! and during a rollout. The database must not refuse one.
+//! `postgres.connections`: opens as many connections as all pods' pools hold together, at the autoscalers' maximum and
+//! during a rollout. The database must not refuse any.
 
 use crate::workload::Client;
 use crate::workload::tool::Tool;
@@ -38,7 +38,7 @@ impl Scenario for Connections {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let reason = || "the contract does not say how many connections to a PostgreSQL pods keep".to_owned();
+        let reason = || "the contract does not say how many PostgreSQL connections pods keep open".to_owned();
         subjects(deployment).next().map(drop).ok_or_else(reason)
     }
 
@@ -59,8 +59,8 @@ impl Scenario for Connections {
                 }
             };
             let client = Tool::client(ctx, &Client::Postgres(store)).await?;
-            let said = client.ask(&["postgres-connections", "--needed", &needed.to_string()], OPENED_WITHIN).await;
-            let finding = said.and_then(|said| serde_json::from_str(&said).map_err(|error| error.to_string()));
+            let output = client.ask(&["postgres-connections", "--needed", &needed.to_string()], OPENED_WITHIN).await;
+            let finding = output.and_then(|output| serde_json::from_str(&output).map_err(|error| error.to_string()));
             let finding = finding.map_err(|why| {
                 Error::harness(format!("cannot count the connections that {} has: {why}", store.name.value))
             })?;

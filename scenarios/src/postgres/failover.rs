@@ -22,13 +22,13 @@ use std::time::{Duration, Instant};
 /// Successes of every client that show that it is served again.
 const AT_WORK: u64 = 50;
 
-/// Where nobody promises a time. Patroni gives a primary a lease of 30 s, and looks every 10 s, unless it is told otherwise.
+/// The default if no time is promised. By default, Patroni gives a primary a 30 s lease and checks every 10 s.
 const TAKEN_OVER_WITHIN: Duration = Duration::from_secs(60);
 
-/// Longer than a first copy of little data takes, and than Patroni needs to choose who confirms commits.
+/// Longer than the initial sync of a small database, and than Patroni needs to choose a synchronous standby.
 const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
 
-/// What the primary is lost with.
+/// How the primary is lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Loss {
     Server,
@@ -56,20 +56,20 @@ pub static NODE_FAILOVER: Failover = Failover {
     loss: Loss::Node,
 };
 
-/// What is asked of a store that loses its primary.
+/// The requirements for a store that loses its primary.
 struct Terms<'a> {
     store: &'a Store,
     promise: &'a str,
-    /// Clients write again.
+    /// The time until clients can write again.
     within: Duration,
-    /// The old primary is a replica again this long after it could start.
+    /// The time for the old primary to rejoin as a replica once it can start.
     rejoins_within: Duration,
-    /// How much may be lost of what was acknowledged; `None` where nobody says.
+    /// The allowed loss of acknowledged writes; `None` if unspecified.
     allowance: Option<Allowance>,
 }
 
-/// A contract that promises things has to promise this, too. Where there is none, only databases are stores that have somebody who decides
-/// on the primary.
+/// The failover requirements. A contract with promises must promise failover explicitly. Without a contract, a
+/// replicated database is only a store if something manages its failover.
 fn terms(deployment: Deployment<'_>) -> Option<Terms<'_>> {
     let has_replicas = |store: &&Store| {
         let workload = deployment.workload(&store.workload.value);
@@ -110,8 +110,7 @@ impl Scenario for Failover {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let why =
-            || "this overlay has no PostgreSQL with replicas of which one takes over from a lost primary".to_owned();
+        let why = || "this overlay has no replicated PostgreSQL with automatic failover".to_owned();
         terms(deployment).map(drop).ok_or_else(why)
     }
 
@@ -119,7 +118,7 @@ impl Scenario for Failover {
         false
     }
 
-    /// One of them tells most of it.
+    /// `postgres.failover` alone covers most of what the two find.
     fn takes_long(&self) -> bool {
         self.loss == Loss::Node
     }
@@ -160,7 +159,7 @@ impl Scenario for Failover {
         match terms.allowance {
             Some(allowance) => checks::rows(ctx, &histories, terms.store, allowance, terms.promise),
             None => {
-                ctx.note(format!("{name}: nobody says how much it may lose with its primary"));
+                ctx.note(format!("{name}: the allowed data loss on failover is not specified"));
                 checks::transactions(ctx, &histories, terms.store, ctx.check("transactions", terms.promise), true);
             }
         }
@@ -168,8 +167,8 @@ impl Scenario for Failover {
     }
 }
 
-/// Waits until there is one primary and every other server copies it. What has no replica has nothing to take over with, and pods count
-/// as ready all the same where their probes only ask for an answer.
+/// Waits until there is one primary and every other server replicates from it. Failover needs a replica, and pods are
+/// ready without replicating if their probes only check for a response.
 async fn await_primary(ctx: &ScenarioContext, members: &Members<'_>, terms: &Terms<'_>) -> Option<String> {
     let look = async || roles::primary(&members.states().await);
     let late = match ctx.poll_until("one primary and its replicas", IN_SYNC_WITHIN, look).await {
@@ -185,12 +184,12 @@ async fn await_primary(ctx: &ScenarioContext, members: &Members<'_>, terms: &Ter
     None
 }
 
-/// Where nothing may be lost, a replica has to confirm what is committed: otherwise it is luck whether the last writes reach one before
-/// the primary is gone.
+/// If no loss is allowed, commits must be confirmed by a synchronous replica: otherwise the last writes survive the
+/// primary only by luck.
 async fn check_confirmations(ctx: &ScenarioContext, members: &Members<'_>, terms: &Terms<'_>, primary: &str) {
     let look = async || match members.state(primary).await {
         Ok(state) if state.is_confirmed() => Ok(()),
-        Ok(_) => Err("no replica has to confirm what is committed".to_owned()),
+        Ok(_) => Err("commits do not wait for a synchronous replica".to_owned()),
         Err(why) => Err(why),
     };
     if let Err(late) = ctx.poll_until("a replica to confirm commits", IN_SYNC_WITHIN, look).await {
@@ -206,20 +205,20 @@ async fn check_confirmations(ctx: &ScenarioContext, members: &Members<'_>, terms
     });
 }
 
-/// A primary that is lost, and those who see it.
+/// The state of one primary loss experiment.
 struct PrimaryLoss<'a> {
     ctx: &'a ScenarioContext,
     terms: &'a Terms<'a>,
     members: &'a Members<'a>,
-    /// The name of its pod.
+    /// The name of the primary's pod.
     primary: &'a str,
-    /// That a replica takes over.
+    /// The check that a replica takes over.
     check: Check,
     answers: &'a Answers,
 }
 
 impl PrimaryLoss<'_> {
-    /// Takes the primary away until another one serves clients, and lets it come back. `None` where the fault had no effect.
+    /// Holds the primary down until another server serves clients, then heals it. `None` if the fault had no effect.
     async fn run(&self, loss: Loss, control: &Control, fleet: &Fleet<'_>) -> Result<Option<Observed<bool>>, Error> {
         let (ctx, began_us) = (self.ctx, now_us());
         let observe = async {
@@ -243,7 +242,7 @@ impl PrimaryLoss<'_> {
         };
         match observed.as_ref().map(|observed| observed.seen) {
             Some(true) => self.check_return().await,
-            // There is nobody whose replica it could be.
+            // There is no new primary for it to replicate from.
             Some(false) => {
                 let check = Check { subject: None, ..self.check.clone() };
                 ctx.check_steady_state(&check, self.terms.rejoins_within).await;
@@ -261,12 +260,13 @@ impl PrimaryLoss<'_> {
         self.ctx.cluster().workers().contains(&node).then_some(node)
     }
 
-    /// Whether another one has taken over, if late. Checked while the old primary is still down: what is wrong can be looked at then.
+    /// Returns whether a replica took over, even if late. Runs while the old primary is still down, so that failures
+    /// can be inspected.
     async fn check_takeover(&self, began_us: u64) -> bool {
         let within = self.terms.within;
         let look = async || {
             let successor = self.answers.read(|seen| roles::successor(seen, self.primary, began_us));
-            successor.ok_or("no other server takes writes")
+            successor.ok_or("no other server accepts writes")
         };
         let found = self.ctx.poll_until("a replica to take over", within * 2, look).await;
         let is_replaced = found.is_ok();
@@ -281,13 +281,13 @@ impl PrimaryLoss<'_> {
         is_replaced
     }
 
-    /// Whether the old primary comes back as a replica that copies the new one, and the system to its steady state.
+    /// Checks that the old primary rejoins as a replica of the new one, and that the steady state returns.
     async fn check_return(&self) {
         let (started, within) = (Instant::now(), self.terms.rejoins_within);
         let look = async || match self.members.state(self.primary).await {
             Ok(state) if state.is_streaming => Ok(()),
             Ok(state) if state.is_primary => Err("it is a primary".to_owned()),
-            Ok(_) => Err("it copies no primary".to_owned()),
+            Ok(_) => Err("it is not replicating".to_owned()),
             Err(why) => Err(why),
         };
         let what = format!("{} to be a replica in sync", self.primary);
@@ -303,7 +303,7 @@ impl PrimaryLoss<'_> {
         self.ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
     }
 
-    /// Two primaries take different writes, and one of them will be thrown away.
+    /// Checks for split brain: two primaries accept different writes, and one's will be discarded.
     fn check_one_primary(&self) {
         let check = self.check.named(names::ONE_PRIMARY).about(Subject::store(&self.terms.store.name.value));
         let members = self.answers.read(roles::at_once);
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_takeover_is_asked_of_those_that_promise_it_and_where_there_is_no_contract() {
+    fn failover_is_required_if_promised_or_without_a_contract() {
         let promise = "{id: ha, says: It goes on, reference: README}";
         let objective = "failover: [{store: db, budget: {atMost: 40s}, plainLossPercent: 0, replicatedLoss: 0, \
                          rejoinWithin: 2m, promise: ha}]";

@@ -1,4 +1,4 @@
-//! Asking the servers of a PostgreSQL, one by one: what stands before them tells only of one.
+//! Queries each PostgreSQL server directly, since a Service or proxy in front of them reaches only one.
 
 use super::roles::{QUESTION, Seen, State};
 use futures::future::join_all;
@@ -17,18 +17,18 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Between two questions to the same server.
+/// The interval between queries to the same server.
 const ASKED_EVERY: Duration = Duration::from_secs(1);
 
-/// How the images of PostgreSQL, of Patroni and of Spilo let their own superuser in.
+/// The superuser login that works in the PostgreSQL, Patroni and Spilo images.
 const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 
-/// What servers said, in the order in which they answered.
+/// The servers' responses, in order of arrival.
 #[derive(Default)]
 pub struct Answers(Mutex<Vec<Seen>>);
 
 impl Answers {
-    /// What is told by all that was said so far.
+    /// Applies `read` to all responses so far.
     pub fn read<T>(&self, read: impl FnOnce(&[Seen]) -> T) -> T {
         read(&self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -62,10 +62,10 @@ impl<'a> Members<'a> {
         ready::pods_of(self.workload, &self.ctx.view().snapshot())
     }
 
-    /// What a server says of itself.
+    /// Queries a server's state.
     ///
     /// # Errors
-    /// Why it does not.
+    /// The query failed.
     pub async fn state(&self, pod: &str) -> Result<State, String> {
         let own: Vec<&str> = self.store.cli.iter().map(String::as_str).collect();
         let cli = if own.is_empty() { &PSQL[..] } else { &own[..] };
@@ -78,13 +78,13 @@ impl<'a> Members<'a> {
         }
     }
 
-    /// What each of them says of itself.
+    /// Queries the state of every server.
     pub async fn states(&self) -> Vec<(String, Result<State, String>)> {
         let pods = self.pods();
         join_all(pods.iter().map(async |pod| (pod.name_any(), self.state(&pod.name_any()).await))).await
     }
 
-    /// Goes on asking every server, whatever becomes of the others. It ends when nobody waits for it any more.
+    /// Polls every server independently, until the future is dropped.
     pub async fn watch(&self, answers: &Answers) -> Infallible {
         let pods: Vec<String> = self.pods().iter().map(|pod| pod.name_any()).collect();
         join_all(pods.iter().map(|pod| self.follow(pod, answers))).await;

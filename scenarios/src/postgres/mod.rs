@@ -1,7 +1,7 @@
 //! A PostgreSQL database: losing its server, or its primary where it has several, and having too many clients.
 //!
-//! - [`roles`]: what servers say of themselves, and which of them is the primary
-//! - [`members`]: asking them
+//! - [`roles`]: the state that servers report, and which of them is the primary
+//! - [`members`]: querying the servers
 //! - [`restart`], [`failover`], [`connections`]: the scenarios
 
 pub mod connections;

@@ -1,5 +1,5 @@
-//! `postgres.restart`: every pod of a database is deleted without notice. Its successors must serve again, with every
-//! transaction that was confirmed.
+//! `postgres.restart`: every pod of a database is force-deleted. The replacement pods must serve again, with every
+//! committed transaction.
 
 use crate::workload::checks::{self, Served};
 use crate::workload::{Load, start_load};

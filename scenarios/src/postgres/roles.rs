@@ -1,26 +1,26 @@
-//! Which server of a PostgreSQL is the primary, from what each says of itself. Pure functions.
+//! Determines the PostgreSQL primary from the state that each server reports. Pure functions.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Asks a server for what [`State::parse`] reads.
+/// The query whose output [`State::parse`] reads.
 pub const QUESTION: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
      coalesce((SELECT status FROM pg_stat_wal_receiver LIMIT 1), ''), \
      (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum')), \
      current_setting('synchronous_commit')";
 
-/// What a server says of itself.
+/// The state that a server reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct State {
-    /// It takes writes.
+    /// The server accepts writes.
     pub is_primary: bool,
-    /// When its process started, in its own words: a primary becomes a replica only by starting again.
+    /// The postmaster's start time, as reported: a primary becomes a replica only by restarting.
     pub started: String,
-    /// It copies a primary.
+    /// The server streams from a primary.
     pub is_streaming: bool,
-    /// Replicas that have to confirm what it commits.
+    /// The number of synchronous replicas.
     pub confirming: u32,
-    /// It waits for them before it acknowledges.
+    /// Commits wait for the synchronous replicas.
     pub waits: bool,
 }
 
@@ -28,31 +28,31 @@ impl State {
     /// Reads a line of `psql --tuples-only --no-align`.
     ///
     /// # Errors
-    /// It is no answer to [`QUESTION`].
+    /// The line is not a result of [`QUESTION`].
     pub fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let [recovers @ ("t" | "f"), started, receiver, confirming, commit] = fields[..] else {
-            return Err(format!("no answer to the question for its role: {}", line.trim()));
+            return Err(format!("unexpected result of the role query: {}", line.trim()));
         };
         Ok(Self {
             is_primary: recovers == "f",
             started: started.to_owned(),
             is_streaming: receiver == "streaming",
-            confirming: confirming.parse().map_err(|_| format!("{confirming} is no number of replicas"))?,
+            confirming: confirming.parse().map_err(|_| format!("{confirming} is not a number of replicas"))?,
             waits: !["off", "local"].contains(&commit),
         })
     }
 
-    /// Whether a replica has what it acknowledges.
+    /// Whether acknowledged commits are on a replica.
     pub fn is_confirmed(&self) -> bool {
         self.confirming > 0 && self.waits
     }
 }
 
-/// What keeps servers from being one primary and its replicas.
+/// Why the servers are not one primary with its replicas.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Disorder {
-    /// These take writes, each for itself.
+    /// Several servers accept writes independently.
     Primaries(Vec<String>),
     Other(String),
 }
@@ -66,10 +66,10 @@ impl fmt::Display for Disorder {
     }
 }
 
-/// The primary, where there is one and every other server copies it.
+/// The primary, if there is exactly one and every other server replicates from it.
 ///
 /// # Errors
-/// What is otherwise.
+/// Why that is not the case.
 pub fn primary(states: &[(String, Result<State, String>)]) -> Result<String, Disorder> {
     let is_primary = |(_, state): &&(String, Result<State, String>)| state.as_ref().is_ok_and(|it| it.is_primary);
     let primaries: Vec<String> = states.iter().filter(is_primary).map(|(pod, _)| pod.clone()).collect();
@@ -78,13 +78,13 @@ pub fn primary(states: &[(String, Result<State, String>)]) -> Result<String, Dis
     }
     let idle = states.iter().find_map(|(pod, state)| match state {
         Err(why) => Some(format!("{pod} does not answer: {why}")),
-        Ok(state) => (!state.is_primary && !state.is_streaming).then(|| format!("{pod} copies no primary")),
+        Ok(state) => (!state.is_primary && !state.is_streaming).then(|| format!("{pod} is not replicating")),
     });
     let primary = primaries.into_iter().next().ok_or_else(|| Disorder::Other("there is no primary".to_owned()))?;
     idle.map_or(Ok(primary), |why| Err(Disorder::Other(why)))
 }
 
-/// One answer of a server. Times are in microseconds since 1970, by the clock of who asks.
+/// One response of a server. Times are in microseconds since 1970, by the harness's clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Seen {
     pub pod: String,
@@ -93,15 +93,15 @@ pub struct Seen {
     pub state: State,
 }
 
-/// Who was first seen as a primary in place of the lost one, and when.
+/// The first server seen as primary in place of the lost one, and when.
 pub fn successor(seen: &[Seen], lost: &str, since_us: u64) -> Option<(String, u64)> {
     let takes_over = |seen: &&Seen| seen.state.is_primary && seen.pod != lost && seen.asked_us >= since_us;
     let first = seen.iter().filter(takes_over).min_by_key(|seen| seen.answered_us)?;
     Some((first.pod.clone(), first.answered_us))
 }
 
-/// Servers that were surely primaries at the same time. One that says so twice without a start in between was one all the time, from
-/// its first answer until it was asked for the last.
+/// Servers that were certainly primaries at the same time. A server that reports being primary twice without a restart
+/// was one throughout, from its first response until the last query was sent.
 pub fn at_once(seen: &[Seen]) -> Vec<String> {
     let mut times: BTreeMap<(&str, &str), (u64, u64)> = BTreeMap::new();
     for Seen { pod, asked_us, answered_us, state } in seen.iter().filter(|seen| seen.state.is_primary) {
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_read_and_an_error_is_none() {
+    fn state_is_parsed_and_invalid_output_is_rejected() {
         let primary = State::parse("f|2026-01-01 00:00:00+00||1|on\n").unwrap();
         assert!(primary.is_primary && primary.is_confirmed() && !primary.is_streaming);
         let replica = State::parse("t|2026-01-01 00:00:00+00|streaming|0|on").unwrap();
@@ -152,7 +152,7 @@ mod tests {
         for (states, expected) in [
             ([&copy, &lead, &copy], Ok("1".to_owned())),
             ([&copy, &lead, &lead], Err(Disorder::Primaries(vec!["1".to_owned(), "2".to_owned()]))),
-            ([&copy, &lead, &alone], other("2 copies no primary")),
+            ([&copy, &lead, &alone], other("2 is not replicating")),
             ([&copy, &lead, &down], other("2 does not answer: it is down")),
             ([&copy, &copy, &copy], other("there is no primary")),
         ] {
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn two_primaries_are_told_only_where_their_times_surely_overlap() {
+    fn two_primaries_are_reported_only_if_their_times_certainly_overlap() {
         let both = |a: [(u64, u64); 2], b: [(u64, u64); 2], restarted: bool| {
             let last = if restarted { "2" } else { "1" };
             at_once(&[

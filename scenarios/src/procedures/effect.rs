@@ -1,4 +1,4 @@
-//! Whether what a procedure is to bring about has come to be. Pure.
+//! Checks whether a procedure had its expected effect. Pure.
 
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
@@ -15,18 +15,18 @@ use std::sync::Arc;
 /// Pod templates of Deployments, by namespace and name.
 pub type Templates = BTreeMap<(String, String), PodTemplateSpec>;
 
-/// An effect, with what was there before the first command.
+/// An expected effect, with the state before the first command.
 pub struct Expected<'a> {
     deployment: Deployment<'a>,
     effect: &'a Effect,
     node: Option<&'a str>,
     templates: &'a Templates,
-    /// Uids of pods or of the Job that have to give way.
+    /// Uids of the pods or the Job that must be replaced.
     old: BTreeSet<String>,
 }
 
 impl<'a> Expected<'a> {
-    /// `node` is the one that is drained, `templates` are those that a rollback leads back to.
+    /// `node` is the node to drain; `templates` are those that a rollback must restore.
     pub fn new(
         deployment: Deployment<'a>,
         effect: &'a Effect,
@@ -53,12 +53,12 @@ impl<'a> Expected<'a> {
         expected
     }
 
-    /// Whether there is something by which the effect can be told.
+    /// Whether there is anything on which the effect can be observed.
     pub fn can_show(&self) -> bool {
         !self.old.is_empty()
     }
 
-    /// What is still lacking.
+    /// The parts of the effect that are still missing.
     pub fn unmet(&self, snapshot: &Snapshot) -> Vec<String> {
         match self.effect {
             Effect::RolledOut(_) | Effect::RolledBack(_) => {
@@ -82,7 +82,7 @@ impl<'a> Expected<'a> {
         };
         let left = workload.pods(snapshot).filter(|pod| self.is_old(pod)).count();
         if left > 0 {
-            return Some(format!("{left} pods of {name} are from before"));
+            return Some(format!("{left} old pods of {name} remain"));
         }
         if !is_complete(found) {
             return Some(format!("{name} is not rolled out"));
@@ -90,13 +90,13 @@ impl<'a> Expected<'a> {
         let before = self.templates.get(&(workload.namespace.clone(), name.clone()));
         let is_back = before == found.spec.as_ref().map(|spec| &spec.template);
         (matches!(self.effect, Effect::RolledBack(_)) && !is_back)
-            .then(|| format!("{name} has another template than before its release"))
+            .then(|| format!("{name} does not have the template from before its release"))
     }
 
     fn of_job(&self, job: &Workload, snapshot: &Snapshot) -> Option<String> {
         let found = snapshot.jobs.iter().find(|it| is(job, &***it));
         if found.and_then(|found| found.uid()).is_some_and(|uid| self.old.contains(&uid)) {
-            return Some(format!("{} is the one from before", job.name));
+            return Some(format!("{} has not been recreated", job.name));
         }
         match jobs::ended(snapshot, &job.namespace, &job.name) {
             Ok(ended) if ended.succeeded => None,
@@ -112,7 +112,7 @@ impl<'a> Expected<'a> {
         let is_cordoned = found.is_none_or(|it| it.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)));
         match (left, is_cordoned) {
             (0, false) if nodes::is_ready(snapshot, node) => None,
-            (0, _) => Some(format!("{node} takes no pods")),
+            (0, _) => Some(format!("{node} is cordoned or not ready")),
             (left, _) => Some(format!("{left} pods have not left {node}")),
         }
     }
@@ -126,14 +126,14 @@ fn is(workload: &Workload, object: &impl kube::Resource) -> bool {
     object.meta().name.as_ref() == Some(&workload.name) && object.meta().namespace.as_ref() == Some(&workload.namespace)
 }
 
-/// Whether a drain takes the pod off the node: it leaves those of DaemonSets and those that have ended.
+/// Whether a drain evicts the pod: it skips DaemonSet pods and finished pods.
 fn leaves(pod: &Pod, node: Option<&str>) -> bool {
     let is_there = node.is_some() && pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == node;
     let mut owners = pod.owner_references().iter().filter(|owner| owner.controller == Some(true));
     is_there && !ready::is_finished(pod) && owners.any(|owner| !["DaemonSet", "Node"].contains(&owner.kind.as_str()))
 }
 
-/// Whether all pods of a Deployment have its template and are available, as `kubectl rollout status` tells it.
+/// Whether all pods of a Deployment are updated and available, as `kubectl rollout status` determines it.
 pub fn is_complete(deployment: &v1::Deployment) -> bool {
     let (Some(spec), Some(status)) = (&deployment.spec, &deployment.status) else { return false };
     let wanted = spec.replicas.unwrap_or(1);
@@ -186,7 +186,7 @@ workloads:
         Arc::new(serde_json::from_value(pod).unwrap())
     }
 
-    /// What is lacking of an effect after commands that have changed `before` to `after`.
+    /// The unmet parts of an effect after commands changed `before` to `after`.
     fn lacking(effect: &str, before: &Snapshot, after: &Snapshot) -> Vec<String> {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let effect: Effect = yaml::parse("system.yaml", effect).unwrap();
@@ -198,7 +198,7 @@ workloads:
     }
 
     #[test]
-    fn a_release_is_out_once_all_pods_are_others() {
+    fn a_rollout_is_complete_once_all_pods_are_replaced() {
         let of = |image: &str, updated, uid: &str| Snapshot {
             deployments: vec![deployment(image, updated)],
             pods: vec![pod(uid)],
@@ -210,7 +210,7 @@ workloads:
             ("{rolled-out: [web]}", &first, &of("web:2", 0, "b"), false),
             ("{rolled-out: [web]}", &first, &second, true),
             ("{rolled-back: [web]}", &second, &second, false),
-            // A release that is no way back.
+            // A new release, not a rollback.
             ("{rolled-back: [web]}", &second, &of("web:3", 1, "c"), false),
             ("{rolled-back: [web]}", &second, &of("web:1", 1, "c"), true),
             ("{rolled-out: [web]}", &first, &Snapshot::default(), false),
@@ -220,7 +220,7 @@ workloads:
     }
 
     #[test]
-    fn a_job_has_to_be_another_one_that_succeeded() {
+    fn a_job_must_be_recreated_and_succeed() {
         let of = |uid: &str, end: &str| {
             let conditions = json!([{"type": end, "status": "True"}]);
             let job: Value = json!({"metadata": {"name": "init", "namespace": "shop", "uid": uid},
@@ -240,7 +240,7 @@ workloads:
     }
 
     #[test]
-    fn a_node_is_drained_once_its_pods_have_left_and_it_takes_others() {
+    fn a_node_is_drained_once_its_pods_have_left_and_it_is_uncordoned() {
         let of = |uid: &str, unschedulable: bool| {
             let node = json!({"metadata": {"name": "one"}, "spec": {"unschedulable": unschedulable},
                 "status": {"conditions": [{"type": "Ready", "status": "True"}]}});

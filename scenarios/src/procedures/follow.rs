@@ -1,4 +1,4 @@
-//! Runs the commands of procedures, one after the other, and judges how each ends and what comes of them.
+//! Runs the commands of procedures in order, and judges their exit status and effect.
 
 use super::effect::{Expected, Templates, has_images_of, is_complete};
 use super::groups::groups;
@@ -29,32 +29,32 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// How long a release may take to be out before it is taken back, and Deployments to run what they ran before all commands.
+/// Timeout for a rollout to complete before its rollback, and for Deployments to return to their original images.
 const SETTLES_WITHIN: Duration = Duration::from_secs(180);
 
-/// All procedures of a contract, as one disturbance: what they leave behind is undone together.
+/// All procedures of a contract as one fault: their changes are healed together.
 pub struct Commands<'a> {
     ctx: &'a ScenarioContext,
     kubectl: Kubectl,
-    /// The one that commands name.
+    /// The node that commands refer to.
     node: Option<String>,
     before: Before,
     templates: Templates,
-    /// The same from before the last release of each: a rollback leads back to these.
+    /// Each Deployment's template before its last release, which a rollback must restore.
     last: Mutex<Templates>,
     /// Uids of the pods that ran before.
     pods: BTreeSet<String>,
-    /// Something did not work, which is judged by itself.
+    /// A command or effect failed, which is recorded by its own check.
     has_failed: AtomicBool,
 }
 
 impl<'a> Commands<'a> {
     /// # Errors
-    /// The API does not answer, or the node may not be drained.
+    /// An API request failed, or the node must not be drained.
     pub async fn new(ctx: &'a ScenarioContext) -> Result<Self, Error> {
         let snapshot = ctx.view().snapshot();
-        let is_ours = |deployment: &&Arc<Deployment>| ctx.workloads.contains(&workload(deployment));
-        let deployments: Vec<&Arc<Deployment>> = snapshot.deployments.iter().filter(is_ours).collect();
+        let is_of_system = |deployment: &&Arc<Deployment>| ctx.workloads.contains(&workload(deployment));
+        let deployments: Vec<&Arc<Deployment>> = snapshot.deployments.iter().filter(is_of_system).collect();
         let template = |deployment: &&Arc<Deployment>| {
             let place = (deployment.namespace()?, deployment.name_any());
             Some((place, deployment.spec.as_ref()?.template.clone()))
@@ -88,7 +88,7 @@ impl<'a> Commands<'a> {
             ));
         }
         let release = match &procedure.expect {
-            Effect::RolledBack(names) => self.release_to_take_back(names).await?,
+            Effect::RolledBack(names) => self.release_to_roll_back(names).await?,
             _ => None,
         };
         let (deployment, node) = (self.ctx.deployment(), self.node.as_deref());
@@ -104,7 +104,7 @@ impl<'a> Commands<'a> {
         }
     }
 
-    /// The pod templates that a rollback leads back to: before a release, those that are there now.
+    /// The pod templates that a rollback must restore. Before a release, records the current ones.
     fn before_release(&self, expect: &Effect, snapshot: &Snapshot) -> Templates {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if let Effect::RolledOut(names) = expect {
@@ -125,7 +125,7 @@ impl<'a> Commands<'a> {
         names.iter().any(is_it)
     }
 
-    /// Whether the effect came to be, as far as that can be told.
+    /// Checks the procedure's effect. Returns true also if it cannot be observed.
     async fn judge(&self, procedure: &Procedure, expected: &Expected<'_>, check: Check) -> bool {
         if let Effect::Reloaded(workload) = &procedure.expect {
             let why = NotObserved::ConfigurationInUse { workload: workload.value.clone() };
@@ -140,7 +140,7 @@ impl<'a> Commands<'a> {
         self.ctx.check_until(check, &what, procedure.within.0, |snapshot| expected.unmet(snapshot)).await
     }
 
-    /// Runs the commands up to the first that fails; whether none did.
+    /// Runs the commands until one fails. Returns whether all succeeded.
     async fn run_all(&self, procedure: &Procedure) -> Result<bool, Error> {
         for command in &procedure.commands {
             let arguments = procedure.arguments(command, |value| self.value(value)).map_err(Error::input)?;
@@ -162,9 +162,9 @@ impl<'a> Commands<'a> {
         self.kubectl.run(arguments, folder, procedure.within.0).await
     }
 
-    /// Records how a command ended; whether it succeeded.
+    /// Records a command's result. Returns whether it succeeded.
     fn record(&self, check: &Check, ended: Ended) -> bool {
-        let Ended { exit_code, said: message } = ended;
+        let Ended { exit_code, output_tail: message } = ended;
         let has_worked = exit_code == Some(0);
         self.ctx.record(match has_worked {
             true => check.held(Finding::AsExpected),
@@ -173,8 +173,9 @@ impl<'a> Commands<'a> {
         has_worked
     }
 
-    /// Checks that the documented folder builds, as `kubectl apply -k` begins, and makes one of that path with what runs here. What does
-    /// not build is a finding of its own: the run has rendered the folder without the restrictions of `kubectl`.
+    /// Checks that the documented folder builds, as `kubectl apply -k` would first, and creates a folder at that path
+    /// with the deployed manifests. A build failure is a separate finding: the run rendered the folder without
+    /// `kubectl`'s restrictions.
     async fn manifests(&self, procedure: &Procedure, command: &str, path: &str) -> Result<TempDir, Error> {
         let build = ["kustomize", path].map(str::to_owned);
         let built = self.run(procedure, &build, self.ctx.contract_folder()).await?;
@@ -187,8 +188,8 @@ impl<'a> Commands<'a> {
         manifests::write(path, objects, &self.ctx.run)
     }
 
-    /// A rollback needs a release. Where no procedure before has left one, it is rolled out here.
-    async fn release_to_take_back(&self, names: &[Ref]) -> Result<Option<Injected<FailingRelease>>, Error> {
+    /// A rollback needs a release. Rolls one out if no earlier procedure did.
+    async fn release_to_roll_back(&self, names: &[Ref]) -> Result<Option<Injected<FailingRelease>>, Error> {
         let ctx = self.ctx;
         let is_named = |deployment: &&Arc<Deployment>| self.is_named(names, deployment);
         let settled = |snapshot: &Snapshot| {
@@ -198,8 +199,8 @@ impl<'a> Commands<'a> {
             let late = snapshot.deployments.iter().filter(is_named).find(|it| !is_out(it));
             late.map_or(Ok(()), |late| Err(format!("{} is not", late.name_any())))
         };
-        // One that never is out is judged by what its rollback comes to.
-        let _ = ctx.view().until("releases to be out", SETTLES_WITHIN, ctx.progress(), settled).await;
+        // A rollout that never completes is judged by the result of its rollback.
+        let _ = ctx.view().until("rollouts to complete", SETTLES_WITHIN, ctx.progress(), settled).await;
         let snapshot = ctx.view().snapshot();
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let is_as_before = |it: &&Arc<Deployment>| {
@@ -213,14 +214,14 @@ impl<'a> Commands<'a> {
         }
         let release = inject(ctx.fault_context(), FailingRelease::new(Defect::Unnoticed, releases)).await?;
         if let Proof::Missing(why) = release.effect() {
-            let error = Error::harness(format!("there is no release to take back: {why}"));
+            let error = Error::harness(format!("there is no release to roll back: {why}"));
             release.heal().await?;
             return Err(error);
         }
         Ok(Some(release))
     }
 
-    /// Why the commands say nothing of the document on this cluster, where they do not.
+    /// Why the procedure cannot be judged on this cluster, if so.
     fn why_not_here(&self, procedure: &Procedure) -> Option<NotObserved> {
         if procedure.needs(RunValue::Node) && self.node.is_none() {
             return Some(NotObserved::NoNodeToDrain);
@@ -252,7 +253,7 @@ fn workload(deployment: &Deployment) -> Workload {
     Workload::new("Deployment", deployment.namespace().unwrap_or_default(), deployment.name_any())
 }
 
-/// The node whose loss is noticed most, where a command names one.
+/// The node whose loss has the most impact, if a command needs a node.
 async fn node(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
     if !ctx.deployment().procedures().any(|procedure| procedure.needs(RunValue::Node)) {
         return Ok(None);
@@ -261,7 +262,7 @@ async fn node(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
     let Some(node) = hardest(ctx, &nodes).and_then(|group| group.first()) else { return Ok(None) };
     nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
     if nodes::is_cordoned(ctx.access(), node).await? {
-        return Err(Error::harness(format!("{node} takes no pods already, which is somebody else's doing")));
+        return Err(Error::harness(format!("{node} is already cordoned, and not by Gauntlet")));
     }
     Ok(Some(node.clone()))
 }
@@ -299,7 +300,7 @@ impl Fault for Commands<'_> {
             let other = snapshot.deployments.iter().find(|it| !is_as_before(it));
             other.map_or(Ok(()), |other| Err(format!("{} does not yet", other.name_any())))
         };
-        let (what, progress) = ("Deployments to run their images from before", fault_context.progress.as_ref());
+        let (what, progress) = ("Deployments to run their original images", fault_context.progress.as_ref());
         match fault_context.view.until(what, SETTLES_WITHIN, progress, restored).await {
             Ok(()) => Proof::Shown(Observed::ImagesRestored),
             Err(error) => Proof::Missing(error.message),

@@ -1,9 +1,10 @@
-//! Which procedures are followed at the same time: neighbours that are about different workloads, so that their waits are one. Pure.
+//! Groups consecutive procedures that affect different workloads, to run them concurrently and overlap their waits.
+//! Pure.
 
 use gauntlet_core::contract::procedure::{Effect, Procedure};
 use std::collections::BTreeSet;
 
-/// Groups of procedures in the order of the contract. Those that affect everything are by themselves.
+/// Groups of procedures in the contract's order. One that affects all workloads runs alone.
 pub fn groups<'a>(procedures: impl Iterator<Item = &'a Procedure>) -> Vec<Vec<&'a Procedure>> {
     let mut groups: Vec<(Option<BTreeSet<&str>>, Vec<&Procedure>)> = Vec::new();
     for procedure in procedures {
@@ -19,7 +20,7 @@ pub fn groups<'a>(procedures: impl Iterator<Item = &'a Procedure>) -> Vec<Vec<&'
     groups.into_iter().map(|(_, group)| group).collect()
 }
 
-/// The workloads that a procedure is about. Nothing where it is about all of them.
+/// The workloads that a procedure affects. `None` if it affects all of them.
 fn touched(procedure: &Procedure) -> Option<BTreeSet<&str>> {
     let is_for_all = procedure.expect == Effect::Drained || procedure.applied_folders().next().is_some();
     (!is_for_all).then(|| procedure.expect.workloads().iter().map(|workload| workload.as_str()).collect())
@@ -31,7 +32,7 @@ mod tests {
     use gauntlet_core::yaml;
 
     #[test]
-    fn neighbours_that_are_about_different_workloads_are_followed_at_once() {
+    fn consecutive_procedures_on_different_workloads_are_grouped() {
         let procedures = "
 - {says: api, commands: [kubectl get pods], expect: {rolled-out: [api]}, promise: p}
 - {says: worker, commands: [kubectl get pods], expect: {rolled-out: [worker]}, promise: p}

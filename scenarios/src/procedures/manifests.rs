@@ -1,5 +1,5 @@
-//! The folder that `kubectl apply -k` is told to apply. It has the manifests that run, so that what is tried with them stays: mutants, and
-//! what a cluster needs in place of some images.
+//! The folder passed to `kubectl apply -k`. It holds the deployed manifests, so that their modifications are preserved:
+//! mutants, and the cluster's image replacements.
 
 use gauntlet_cluster::apply::label;
 use gauntlet_cluster::images::{containers, pod_spec_path, without_tag};
@@ -13,7 +13,7 @@ use tempfile::TempDir;
 /// The tag of a release that the system does not have yet.
 pub const NEW_TAG: &str = "next-release";
 
-/// Whether a container runs an image of the system under its own name, so that any tag of it does.
+/// Whether a container runs one of the system's images under its own name, so that any tag of it works.
 fn is_of_system(container: &Value, images: &[Image]) -> bool {
     let name = without_tag(container["image"].as_str().unwrap_or_default());
     images.iter().any(|image| image.stand_in().is_some() && pattern::matches(&image.name.value, name))
@@ -46,10 +46,10 @@ pub fn released(objects: &[Value], images: &[Image]) -> Vec<Value> {
     objects
 }
 
-/// A folder in which `path` is a kustomization of these objects, as the run has labelled them.
+/// Creates a folder in which `path` is a kustomization of these objects, with the run's labels.
 ///
 /// # Errors
-/// The path leads out of the folder, or there is no room.
+/// The path points outside the folder, or the files cannot be written.
 pub fn write(path: &str, objects: Vec<Value>, run: &str) -> Result<TempDir, Error> {
     let doing = || format!("cannot write the manifests of {path}");
     if !Path::new(path).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir)) {
@@ -61,7 +61,7 @@ pub fn write(path: &str, objects: Vec<Value>, run: &str) -> Result<TempDir, Erro
     let mut resources = Vec::new();
     for (number, mut object) in objects.into_iter().enumerate() {
         label(&mut object, run);
-        // What is JSON is YAML, too.
+        // JSON is valid YAML.
         let file = format!("{number}.yaml");
         std::fs::write(folder.join(&file), object.to_string()).with_context(doing)?;
         resources.push(file);
@@ -88,7 +88,7 @@ mod tests {
         let images = "[{name: shop/web, runs: {listener: [80]}}, {name: nginx, runs: {image: nginx}}]";
         let images: Vec<Image> = yaml::parse("images", images).unwrap();
         assert_eq!(released(&objects("shop/web:1"), &images), objects("shop/web:next-release"));
-        // A cluster that pulls has another image in its place, of which there is no other tag.
+        // A cluster that pulls images runs a replacement image, which has no other tag.
         let replaced = objects("registry.example/agent:1");
         assert_eq!(released(&replaced, &images), replaced);
         for (objects, name, expected) in

@@ -1,8 +1,8 @@
-//! Commands of the document, run as they are printed.
+//! Runs documented commands verbatim.
 //!
-//! - `follow`: runs them, and judges how they end and what comes of them
-//! - `groups`: which are run at the same time
-//! - `effect`: whether what they are to bring about is there
+//! - `follow`: runs them, and judges their exit status and effect
+//! - `groups`: which run concurrently
+//! - `effect`: whether they had their expected effect
 //! - `manifests`: the folder that they apply
 
 mod effect;
@@ -21,10 +21,10 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// How long a Service with several pods may be without an answer: pods are replaced one after the other.
+/// How long a Service with several pods may be unavailable: pods are replaced one at a time.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
-/// Answers of each Service that show that it is served afterwards.
+/// Responses from each Service that show that it is available afterwards.
 const SERVED: u64 = 50;
 
 const SERVED_WITHIN: Duration = Duration::from_secs(30);

@@ -47,7 +47,7 @@ impl Scenario for Failover {
         match subject(deployment) {
             None => Err("this overlay has no Redis Cluster that promises to survive the loss of a primary".to_owned()),
             Some((store, _)) if store.cli.is_empty() => {
-                Err(format!("the contract does not say how to ask {} (`cli`)", store.name.value))
+                Err(format!("the contract does not say how to query {} (`cli`)", store.name.value))
             }
             Some(_) => Ok(()),
         }
@@ -70,7 +70,7 @@ impl Scenario for Failover {
         let fault = HoldContainer::new(&members.workload.namespace.value, &victim.pod, members.container());
         let observed = ctx.with_fault(fault, &control, async {
             let successor = await_successor(ctx, &members, &victim, budget).await;
-            // Clients of every shard are heard again, or the time in which they must have been is over.
+            // Wait until clients of every shard are served again or the budget has expired.
             fleet.await_service(AT_WORK, budget).await?;
             let views = members.views(Some(&victim.pod)).await;
             check_takeover(ctx, &check, successor, &views, began_us / 1000 + millis(budget));
@@ -108,7 +108,7 @@ struct Victim {
 }
 
 impl Victim {
-    /// Whether this is the address by which clients call its shard, `host:port`.
+    /// Whether this `host:port` is the address by which clients identify its shard.
     fn owns(&self, address: &str) -> bool {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
         host == self.node.address || self.node.hostname.as_deref() == Some(host)
@@ -126,7 +126,7 @@ async fn choose(ctx: &ScenarioContext, members: &Members<'_>) -> Result<Victim, 
     Ok(Victim { pod, node: node.clone() })
 }
 
-/// The node that most of the others see in the victim's place, waited for long enough to see who is late.
+/// The victim's successor as a majority of the other nodes see it. Waits beyond the budget to detect a late takeover.
 async fn await_successor(
     ctx: &ScenarioContext,
     members: &Members<'_>,
@@ -135,13 +135,14 @@ async fn await_successor(
 ) -> Result<String, Finding> {
     let look = async || {
         let views = members.views(Some(&victim.pod)).await;
-        topology::successor(&views, &victim.node.id, &victim.node.slots).ok_or("most of the other nodes see none")
+        topology::successor(&views, &victim.node.id, &victim.node.slots)
+            .ok_or("no majority of the other nodes sees a new primary")
     };
     let successor = ctx.poll_until("a replica to take over", budget * 2, look).await;
     successor.map_err(|late| late.finding(Some(budget)))
 }
 
-/// Checked while the primary is still down: what is wrong can be looked at then.
+/// Checks the takeover while the primary is still down, so that failures can be inspected.
 fn check_takeover(
     ctx: &ScenarioContext,
     check: &Check,
@@ -166,7 +167,7 @@ fn check_takeover(
     });
 }
 
-/// Whether the old primary comes back as a replica in sync, and the system to its steady state.
+/// Checks that the old primary rejoins as a replica in sync, and that the steady state returns.
 async fn check_return(ctx: &ScenarioContext, members: &Members<'_>, victim: &Victim, check: &Check, within: Duration) {
     let started = Instant::now();
     let look = async || members.not_in_sync(&victim.pod).await.map_or(Ok(()), Err);

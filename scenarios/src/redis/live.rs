@@ -1,4 +1,4 @@
-//! Asking the nodes of a Redis Cluster, one by one: what one of them says is a view, not the truth.
+//! Queries each node of a Redis Cluster individually, since each has only its own view of the cluster.
 
 use super::topology::{Node, Topology};
 use futures::future::join_all;
@@ -24,7 +24,7 @@ pub struct Members<'a> {
 
 impl<'a> Members<'a> {
     /// # Errors
-    /// The store has no workload in this overlay, or the contract says no way to ask it.
+    /// The store has no workload in this overlay.
     pub fn of(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Self, Error> {
         let workload = ctx.deployment().workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness(format!("{} has no workload", store.name.value)))?;
@@ -39,19 +39,19 @@ impl<'a> Members<'a> {
         ready::pods_of(self.workload, &self.ctx.view().snapshot())
     }
 
-    /// Asks one node for something that it knows. `redis-cli` ends with 0 also on an error reply, so the answer has to be
-    /// judged by its reader.
+    /// Runs a read-only command on one node. `redis-cli` exits with 0 even on an error reply, so the caller must check
+    /// the output.
     ///
     /// # Errors
-    /// It does not answer.
+    /// The node does not respond.
     pub async fn ask(&self, pod: &str, question: &[&str]) -> Result<String, String> {
         answer(exec::ask(self.ctx.access(), self.place(pod), &self.command(question), ANSWERS_WITHIN).await)
     }
 
-    /// Tells one node to do something, once. The answer is that of [`Members::ask`].
+    /// Runs a command that changes state on one node, without retries. The output is as for [`Members::ask`].
     ///
     /// # Errors
-    /// It does not answer, and may have done it.
+    /// The node does not respond; the command may have been executed.
     pub async fn tell(&self, pod: &str, order: &[&str]) -> Result<String, String> {
         answer(exec::exec(self.ctx.access(), self.place(pod), &self.command(order), ANSWERS_WITHIN).await)
     }
@@ -72,7 +72,7 @@ impl<'a> Members<'a> {
         answers.into_iter().filter_map(|answer| Topology::parse(&answer.ok()?).ok()).collect()
     }
 
-    /// The pod that a node is, by its address.
+    /// The pod of a node, found by its address.
     pub fn pod_of(&self, node: &Node) -> Option<String> {
         let has_address =
             |pod: &&Arc<Pod>| pod.status.as_ref().and_then(|s| s.pod_ip.as_deref()) == Some(&node.address);
@@ -82,31 +82,31 @@ impl<'a> Members<'a> {
     /// The live value of a setting.
     ///
     /// # Errors
-    /// The node did not tell.
+    /// The node did not return the value.
     pub async fn setting(&self, pod: &str, name: &str) -> Result<String, Error> {
         let answer = self.ask(pod, &["CONFIG", "GET", name]).await;
-        let answer = answer.map_err(|why| Error::harness(format!("{pod} does not tell its configuration: {why}")))?;
+        let answer = answer.map_err(|why| Error::harness(format!("cannot read the configuration of {pod}: {why}")))?;
         let value = value_of(&answer, name).map(str::to_owned);
-        value.ok_or_else(|| Error::harness(format!("{pod} did not tell its {name}: {}", answer.trim())))
+        value.ok_or_else(|| Error::harness(format!("{pod} did not return its {name}: {}", answer.trim())))
     }
 
     /// The live `cluster-node-timeout`.
     ///
     /// # Errors
-    /// The node did not tell.
+    /// The node did not return a valid value.
     pub async fn node_timeout(&self, pod: &str) -> Result<Duration, Error> {
         let value = self.setting(pod, "cluster-node-timeout").await?;
         let millis = value.parse().map(Duration::from_millis);
-        millis.map_err(|_| Error::harness(format!("{pod} told no timeout: {value}")))
+        millis.map_err(|_| Error::harness(format!("{pod} returned an invalid timeout: {value}")))
     }
 
-    /// What keeps a node from being a replica whose data is in sync; `None` when it is one.
+    /// Why a node is not a replica in sync; `None` if it is one.
     pub async fn not_in_sync(&self, pod: &str) -> Option<String> {
         let answer = match self.ask(pod, &["INFO", "replication"]).await {
             Ok(answer) => answer,
             Err(why) => return Some(format!("{pod} does not answer: {why}")),
         };
-        sync_trouble(&answer).map(|why| format!("{pod}: {why}"))
+        sync_problem(&answer).map(|why| format!("{pod}: {why}"))
     }
 }
 
@@ -117,8 +117,8 @@ fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
     words.next()
 }
 
-/// Reads `INFO replication` of a node that is to be a replica in sync.
-fn sync_trouble(info: &str) -> Option<String> {
+/// Why `INFO replication` does not show a replica in sync; `None` if it does.
+fn sync_problem(info: &str) -> Option<String> {
     let field = |name: &str| info.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(':'));
     match (field("role"), field("master_link_status"), field("master_sync_in_progress")) {
         (Some("slave"), Some("up"), Some("0")) => None,
@@ -134,7 +134,7 @@ fn answer(output: Result<Output, Error>) -> Result<String, String> {
     match output {
         Ok(output) if output.success() => Ok(output.stdout),
         Ok(output) => Err(output.stderr.trim().to_owned()),
-        Err(trouble) => Err(trouble.message),
+        Err(error) => Err(error.message),
     }
 }
 
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refused_question_tells_no_value() {
+    fn an_error_reply_has_no_value() {
         for (answer, expected) in [
             ("appendonly\nyes\n", Some("yes")),
             ("ERR unknown command 'CONFIG'\n", None),
@@ -159,9 +159,9 @@ mod tests {
         let info = |role: &str, link: &str| {
             format!("# Replication\r\nrole:{role}\r\nmaster_link_status:{link}\r\nmaster_sync_in_progress:0\r\n")
         };
-        assert_eq!(sync_trouble(&info("slave", "up")), None);
-        assert!(sync_trouble(&info("slave", "down")).is_some());
-        assert_eq!(sync_trouble(&info("master", "up")).as_deref(), Some("its role is master"));
-        assert!(sync_trouble("NOAUTH Authentication required.").is_some());
+        assert_eq!(sync_problem(&info("slave", "up")), None);
+        assert!(sync_problem(&info("slave", "down")).is_some());
+        assert_eq!(sync_problem(&info("master", "up")).as_deref(), Some("its role is master"));
+        assert!(sync_problem("NOAUTH Authentication required.").is_some());
     }
 }

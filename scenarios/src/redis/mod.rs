@@ -1,8 +1,8 @@
 //! Losing a primary of a Redis Cluster.
 //!
-//! - [`topology`]: what one node says of its cluster, and what several agree on
-//! - [`live`]: asking the nodes
-//! - [`replication`]: whether replicas copy their primaries
+//! - [`topology`]: one node's view of its cluster, and what several views agree on
+//! - [`live`]: querying the nodes
+//! - [`replication`]: whether replicas are in sync with their primaries
 //! - [`settings`]: whether they run with the promised settings
 //! - [`failover`]: the scenario
 

@@ -1,5 +1,5 @@
-//! Whether every primary of a Redis Cluster has its replicas, and these copy it. Without that it is not in its steady state, although its
-//! pods may be ready.
+//! Checks that every primary of a Redis Cluster has its replicas, in sync. Otherwise the cluster is not in its steady
+//! state, even if its pods are ready.
 
 use super::live::Members;
 use super::topology::{Node, Topology};
@@ -10,11 +10,11 @@ use gauntlet_engine::ScenarioContext;
 use std::fmt;
 use std::time::Duration;
 
-/// Longer than a first copy of little data takes.
+/// Longer than the initial sync of a small dataset.
 const WITHIN: Duration = Duration::from_secs(30);
 
-/// Whether the replicas are in sync, in every Redis Cluster that promises to survive the loss of a primary and can be asked. That promise
-/// is recorded as broken where they are not or a primary has too few, and as unknown where nobody tells.
+/// Returns whether the replicas are in sync in every Redis Cluster that promises failover and can be queried. Records
+/// that promise as broken if they are not or a primary has too few, and as unknown if the nodes do not report it.
 ///
 /// # Errors
 /// Such a store has no workload.
@@ -26,7 +26,7 @@ pub async fn check(ctx: &ScenarioContext) -> Result<bool, Error> {
         let Some(objective) = deployment.failover(&store.name.value) else { continue };
         let members = Members::of(ctx, store)?;
         let look = async || look(&members, replicas_per_primary).await;
-        let Err(late) = ctx.poll_until("every replica to copy its primary", WITHIN, look).await else { continue };
+        let Err(late) = ctx.poll_until("every replica to sync with its primary", WITHIN, look).await else { continue };
         let check = |name| ctx.check(name, objective.promise.as_str()).when(Situation::NoFault);
         are_in_sync &= matches!(late.last_seen, Problem::TooFew { .. });
         ctx.record(match &late.last_seen {
@@ -42,11 +42,11 @@ pub async fn check(ctx: &ScenarioContext) -> Result<bool, Error> {
     Ok(are_in_sync)
 }
 
-/// Why a primary may have nobody to take its place.
+/// Why a primary may have no replica to take over.
 #[derive(Debug, PartialEq)]
 enum Problem {
     Hidden(NotObserved),
-    /// What a replica says that does not copy its primary. Its pod counts as ready all the same where the probe only asks for an answer.
+    /// The state of a replica that is not in sync. Its pod is still ready if the probe only checks for a response.
     Behind(String),
     TooFew {
         primary: String,
@@ -75,7 +75,7 @@ async fn look(members: &Members<'_>, per_primary: u32) -> Result<(), Problem> {
     has_enough(view, per_primary, |node| members.pod_of(node))
 }
 
-/// The pods that are replicas. Failing nodes without a pod are left of pods that were replaced.
+/// The pods that are replicas. Failing nodes without a pod are leftovers of replaced pods.
 fn replicas(view: &Topology, pod_of: impl Fn(&Node) -> Option<String>) -> Result<Vec<String>, Problem> {
     let replicas = || view.nodes.iter().filter(|node| !node.is_primary);
     let unknown = replicas().filter(|node| !node.is_failing && pod_of(node).is_none());
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_cannot_be_asked_are_not_taken_to_be_in_sync() {
+    fn replicas_that_cannot_be_queried_do_not_count_as_in_sync() {
         let only_first = |node: &Node| (node.address == "1").then(|| "pod".to_owned());
         let hidden = Problem::Hidden(NotObserved::UnknownReplicas { addresses: vec!["2".to_owned()] });
         assert_eq!(replicas(&view(&[("slave", "a"), ("slave", "b")]), only_first), Err(hidden));

@@ -1,4 +1,4 @@
-//! What one node says of its cluster (`CLUSTER NODES`), and what several of them agree on.
+//! One node's view of its cluster (`CLUSTER NODES`), and what several views agree on.
 
 use gauntlet_core::history::SLOTS;
 use std::collections::BTreeMap;
@@ -12,9 +12,9 @@ pub struct Node {
     pub hostname: Option<String>,
     pub is_primary: bool,
     pub is_myself: bool,
-    /// `fail` or `fail?`: taken for dead, or suspected.
+    /// Flagged `fail` or `fail?`: considered dead, or suspected.
     pub is_failing: bool,
-    /// The primary it copies.
+    /// The id of the primary that it replicates.
     pub primary: Option<String>,
     pub slots: Vec<(u16, u16)>,
 }
@@ -29,7 +29,7 @@ impl Topology {
     /// Reads the answer to `CLUSTER NODES`.
     ///
     /// # Errors
-    /// A line that is no node.
+    /// A line does not describe a node.
     pub fn parse(text: &str) -> Result<Self, String> {
         let nodes: Result<Vec<Node>, String> =
             text.lines().map(str::trim).filter(|line| !line.is_empty()).map(parse_node).collect();
@@ -56,7 +56,7 @@ impl Topology {
         self.served() == u32::from(SLOTS)
     }
 
-    /// Who serves a slot.
+    /// The primary that serves a slot.
     pub fn owner(&self, slot: u16) -> Option<&Node> {
         self.primaries().find(|node| node.slots.iter().any(|(from, to)| (*from..=*to).contains(&slot)))
     }
@@ -94,7 +94,7 @@ fn parse_slots(word: &str) -> Result<(u16, u16), String> {
     Ok((number(from)?, number(to)?))
 }
 
-/// Who serves each of the primary's former slots in the eyes of most of `views`, if it is one node, and not `old`.
+/// The node that serves all of the old primary's slots according to a majority of `views`, unless it is `old`.
 pub fn successor(views: &[Topology], old: &str, slots: &[(u16, u16)]) -> Option<String> {
     let mut votes: BTreeMap<String, usize> = BTreeMap::new();
     for view in views {

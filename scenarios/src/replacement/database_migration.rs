@@ -1,5 +1,5 @@
-//! `release.migration`: the migrations of a release are killed in the middle of a step, while clients use what runs. The old pods have to
-//! serve, nothing may be lost, and another run has to complete them.
+//! `release.migration`: a release's database migrations are killed in the middle of a step, under load. The old pods
+//! must keep serving, nothing may be lost, and a rerun must complete the migrations.
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Writers, checks, start_asking};
@@ -38,7 +38,7 @@ impl Scenario for ReleaseMigration {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        // The database may have seen other runs.
+        // Earlier runs may have used the same database.
         let release = format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default());
         let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release);
         if faults.is_empty() {
@@ -72,7 +72,7 @@ impl Scenario for ReleaseMigration {
     }
 }
 
-/// Checks that another run completes what the killed one has begun.
+/// Checks that a rerun completes the killed migration.
 async fn check_completed(ctx: &ScenarioContext, workload: &str, migration: &DatabaseMigration, within: Duration) {
     let check = ctx.check(names::MIGRATION_COMPLETES, expectation::REPLACES.id).about(Subject::workload(workload));
     let end = |snapshot: &Snapshot| migration.end(snapshot);

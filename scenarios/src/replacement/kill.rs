@@ -1,4 +1,4 @@
-//! `pod.kill`: a pod of each workload is deleted without notice, all at once.
+//! `pod.kill`: one pod of each workload is force-deleted, all at once.
 
 use super::{Replacement, has_lasting_pods};
 use crate::workload::checks;
@@ -12,7 +12,7 @@ use gauntlet_core::{Error, Info, Situation, expectation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 
-/// Nobody has told clients: they find out by errors, and by the time that an unanswered connection takes.
+/// Clients get no warning: they find out through errors and connection timeouts.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct PodKill;
@@ -46,7 +46,7 @@ impl Scenario for PodKill {
         };
         let pods: Vec<PodId> = ctx.workloads.iter().filter(|it| it.is_serving()).filter_map(victim).collect();
         if pods.is_empty() {
-            return Err(Error::harness("no workload has pods that stay"));
+            return Err(Error::harness("no workload has long-running pods"));
         }
         let (situation, completes) = (Situation::PodsKilled, expectation::REPLACES);
         Replacement { fault: KillPods::new(pods), situation, completes, limit: LIMIT }.run(ctx).await

@@ -1,5 +1,5 @@
-//! `release.migrate`: the deployment takes the place of another overlay by the steps that the contract documents, with what the stores
-//! of that one held.
+//! `release.migrate`: the deployment replaces another overlay by the steps in the contract, keeping the data of that
+//! overlay's stores.
 
 use super::moved_data::MovedData;
 use super::upgrade::answered_by;
@@ -27,7 +27,7 @@ use std::time::Duration;
 /// As for a restart. A procedure that stops Services with several replicas needs objectives for them in the contract.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
-/// Successes of clients of pipelines that show that there is work under way.
+/// Successful operations of pipeline clients that show that jobs are being processed.
 const AT_WORK: u64 = 20;
 
 const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
@@ -38,7 +38,7 @@ impl Scenario for ReleaseMigrate {
     fn info(&self) -> Info {
         Info {
             name: "release.migrate",
-            summary: "the old overlay gives way by the documented steps: its data moves, nothing of it still serves",
+            summary: "the old overlay is replaced by the documented steps: its data is migrated, none of its pods still serves",
             needs: &[],
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(2400),
@@ -67,7 +67,7 @@ impl Scenario for ReleaseMigrate {
         let pipelines = ctx.deployment().pipelines().map(Client::Jobs).collect();
         let jobs = Fleet::start_clients(ctx, "jobs", Load::every_ms(100), pipelines).await?;
         if !jobs.progress(AT_WORK, AT_WORK_WITHIN).await? {
-            return Err(Error::harness("the clients do not get to work before the migration"));
+            return Err(Error::harness("the clients make no progress before the migration"));
         }
         let data = MovedData::fill(&before, ctx.deployment()).await?;
         let check = |name| ctx.check(name, migration.promise.as_str()).when(Situation::Upgraded);
@@ -98,14 +98,14 @@ impl Scenario for ReleaseMigrate {
     }
 }
 
-/// The documented way from one overlay to another of the same contract.
+/// The documented migration from one overlay to another of the same contract.
 fn migration<'a>(before: Deployment<'_>, after: Deployment<'a>) -> Option<&'a Migration> {
     let is_same = before.contract.name.value == after.contract.name.value;
     after.migrations().find(|migration| is_same && migration.from.value == before.overlay_name)
 }
 
-/// The overlay that has to run before a scenario that begins with a release before: for a migration the one that it leads away from, for
-/// an upgrade the deployment itself.
+/// The overlay to deploy first for a scenario that starts from a previous release: a migration's source overlay, or the
+/// deployment's own for an upgrade.
 pub fn overlay_before<'a>(scenario: &str, deployment: Deployment<'a>) -> &'a str {
     let migration = deployment.migrations().next().filter(|_| scenario == ReleaseMigrate.info().name);
     migration.map_or(deployment.overlay_name, |migration| migration.from.as_str())
@@ -124,7 +124,7 @@ fn judge_clients(
     }
 }
 
-/// Whether no pod of what only the overlay before has answers a Service.
+/// Checks that no pod of a workload that only the old overlay has still backs a Service.
 fn served_by_release(
     ctx: &ScenarioContext,
     before: Deployment<'_>,
@@ -132,7 +132,7 @@ fn served_by_release(
     check: &Check,
 ) -> gauntlet_core::CheckResult {
     let (old, new) = (workloads(ctx.deployed_objects()), workloads(&release.objects));
-    let old: Vec<&Workload> = old.iter().filter(|old| gives_way(before, ctx.deployment(), old, &new)).collect();
+    let old: Vec<&Workload> = old.iter().filter(|old| must_be_removed(before, ctx.deployment(), old, &new)).collect();
     let services = answered_by(&old, &release.objects, &ctx.view().snapshot());
     match services.is_empty() {
         true => check.held(Finding::AsExpected),
@@ -140,9 +140,9 @@ fn served_by_release(
     }
 }
 
-/// Whether a workload of the overlay before must be gone. What the contract has only there must, even where the manifests of the next
-/// one have it by mistake.
-fn gives_way(before: Deployment<'_>, after: Deployment<'_>, old: &Workload, new: &[Workload]) -> bool {
+/// Whether a workload of the old overlay must be removed. One that the contract lists only there must be, even if the
+/// new manifests include it by mistake.
+fn must_be_removed(before: Deployment<'_>, after: Deployment<'_>, old: &Workload, new: &[Workload]) -> bool {
     match (before.workload(&old.name), after.workload(&old.name)) {
         (Some(_), None) => true,
         (_, Some(_)) => false,
@@ -150,14 +150,14 @@ fn gives_way(before: Deployment<'_>, after: Deployment<'_>, old: &Workload, new:
     }
 }
 
-/// The steps, taken one after the other. There is nothing to undo: the cluster ends afterwards.
+/// The migration steps as a fault. There is nothing to heal: the cluster is deleted afterwards.
 struct Steps<'a> {
     procedure: Procedure<'a>,
     steps: &'a [RestoreStep],
     workloads: Vec<String>,
     /// Uids of the pods that ran before.
     pods: BTreeSet<String>,
-    /// What came of the steps.
+    /// The result of the steps.
     ended: Arc<OnceLock<Result<(), Finding>>>,
 }
 
@@ -184,7 +184,7 @@ impl Fault for Steps<'_> {
 
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {
         let ended = self.procedure.take(self.steps).await?;
-        // It is done once.
+        // `act` runs only once.
         let _ = self.ended.set(ended);
         Ok(())
     }
@@ -195,7 +195,7 @@ impl Fault for Steps<'_> {
         }
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
-            0 => Proof::Missing("every pod of the overlay before is still there".to_owned()),
+            0 => Proof::Missing("every pod of the old overlay still exists".to_owned()),
             gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
         }
     }
@@ -211,7 +211,7 @@ mod tests {
     use crate::systems;
 
     #[test]
-    fn what_only_the_overlay_before_has_must_be_gone() {
+    fn workloads_only_in_the_old_overlay_must_be_removed() {
         let contract = systems::load("cordum").unwrap().contract;
         let (before, after) = (contract.deployment(Some("base")).unwrap(), contract.deployment(None).unwrap());
         let deployment = |name: &str| Workload::new("Deployment", "cordum", name);
@@ -220,12 +220,12 @@ mod tests {
         for (name, expected) in
             [("redis", true), ("nats", true), ("cordum-scheduler", false), ("debug", false), ("x", true)]
         {
-            assert_eq!(gives_way(before, after, &deployment(name), &new), expected, "{name}");
+            assert_eq!(must_be_removed(before, after, &deployment(name), &new), expected, "{name}");
         }
     }
 
     #[test]
-    fn a_migration_begins_with_the_overlay_that_it_leads_away_from() {
+    fn a_migration_starts_from_its_source_overlay() {
         let contract = systems::load("cordum").unwrap().contract;
         let after = contract.deployment(None).unwrap();
         assert_eq!(overlay_before("release.migrate", after), "base");

@@ -1,7 +1,8 @@
-//! Pods are replaced: `release.restart` restarts all workloads, `release.rollback` rolls out and takes back a release that does
-//! not start, `release.upgrade` rolls the deployment out over the release before, `pod.kill` deletes a pod of each workload. Every deployment is expected to survive that, so these scenarios need
-//! no contract. `release.migrate` does: it takes the documented steps from one overlay to another. So does `release.migration`, which kills
-//! who changes the schema of a database for a release.
+//! Scenarios that replace pods: `release.restart` restarts all workloads, `release.rollback` rolls out and rolls back a
+//! release that does not start, `release.upgrade` rolls the deployment out over the previous release, `pod.kill`
+//! deletes a pod of each workload. Every deployment is expected to survive these, so they need no contract. Two do need
+//! one: `release.migrate` runs the documented steps from one overlay to another, and `release.migration` kills a
+//! release's database migration.
 
 mod database_migration;
 mod kill;
@@ -28,12 +29,12 @@ use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Answers of each Service that show that it is served again. More of them would hide the requests that failed before.
+/// Responses from each Service that show that it is available again. More would dilute the share of failed requests.
 const SERVED: u64 = 50;
 
 const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Whether there are pods that are meant to stay.
+/// Checks that the deployment has long-running pods.
 ///
 /// # Errors
 /// There are none.
@@ -42,18 +43,19 @@ pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), String>
     workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or_else(|| "it only has jobs".to_owned())
 }
 
-/// What replaces pods, and what is expected of it.
+/// A fault that replaces pods, and the expectations under it.
 struct Replacement<F> {
     fault: F,
     situation: Situation,
-    /// That new pods become ready.
+    /// The expectation that new pods become ready.
     completes: Expectation,
-    /// How long a Service with several pods may be without an answer.
+    /// How long a Service with several pods may be unavailable.
     limit: Duration,
 }
 
 impl<F: Fault> Replacement<F> {
-    /// Asks every Service and writes to every store without the fault, then under it until all pods are ready again.
+    /// Sends requests to every Service and writes to every store, first without the fault, then under it until all pods
+    /// are ready again.
     async fn run(self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };

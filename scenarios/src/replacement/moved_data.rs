@@ -1,4 +1,4 @@
-//! Known data in the stores of the overlay before, which the stores of the same names have to hold afterwards.
+//! Test datasets in the old overlay's stores, which the new stores of the same names must hold after the migration.
 
 use crate::workload::Client;
 use crate::workload::tool::Tool;
@@ -18,7 +18,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 /// How long a store may take until clients can read everything.
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
-/// What our keys in a Redis begin with.
+/// The prefix of Gauntlet's keys in Redis.
 const OWN: &str = "gauntlet-kept:";
 
 /// Stores of both overlays, and what the old ones held.
@@ -27,29 +27,30 @@ pub struct MovedData<'a>(Vec<MovedStore<'a>>);
 struct MovedStore<'a> {
     old: Client<'a>,
     new: Client<'a>,
-    /// As the agent printed it.
+    /// The old store's dump, as the agent printed it.
     before: String,
 }
 
 impl<'a> MovedData<'a> {
-    /// Fills the stores of the overlay before, and reads them. `ctx` is that of this overlay.
+    /// Fills and dumps the old overlay's stores. `ctx` is the old overlay's context.
     ///
     /// # Errors
-    /// A store does not take data.
+    /// A store does not accept the data.
     pub async fn fill(ctx: &'a ScenarioContext, after: Deployment<'a>) -> Result<Self, Error> {
         let mut stores = Vec::new();
         for (old, new) in pairs(ctx.deployment(), after) {
             let name = old.name();
-            let failed = |why: String| Error::harness(format!("the old {name} does not take known data: {why}"));
+            let failed =
+                |why: String| Error::harness(format!("the old {name} does not accept the test dataset: {why}"));
             let tool = Tool::client_beside(ctx, &old, "before").await?;
-            tool.tell(&words(&old, "fill"), ANSWERS_WITHIN).await.map_err(failed)?;
-            let before = tool.ask(&words(&old, "dump"), ANSWERS_WITHIN).await.map_err(failed)?;
+            tool.tell(&agent_arguments(&old, "fill"), ANSWERS_WITHIN).await.map_err(failed)?;
+            let before = tool.ask(&agent_arguments(&old, "dump"), ANSWERS_WITHIN).await.map_err(failed)?;
             stores.push(MovedStore { old, new, before });
         }
         Ok(Self(stores))
     }
 
-    /// Checks that the new stores have what the old ones held. `ctx` is that of the release.
+    /// Checks that the new stores hold the old ones' data. `ctx` is the new release's context.
     ///
     /// # Errors
     /// A client of a new store does not run.
@@ -57,7 +58,7 @@ impl<'a> MovedData<'a> {
         for store in &self.0 {
             let tool = Tool::client_beside(ctx, &store.new, "after").await?;
             let look = async || {
-                let now = tool.ask(&words(&store.old, "dump"), ANSWERS_WITHIN).await;
+                let now = tool.ask(&agent_arguments(&store.old, "dump"), ANSWERS_WITHIN).await;
                 let read = match now.and_then(|now| compared(&store.new, &store.before, &now)) {
                     Ok(compared) => Read::Compared(compared),
                     Err(message) => Read::Unreadable { message },
@@ -75,7 +76,7 @@ impl<'a> MovedData<'a> {
     }
 }
 
-/// Stores that have the same name in both, and are of one kind as clients see them.
+/// Stores with the same name and client protocol in both overlays.
 fn pairs<'a>(before: Deployment<'a>, after: Deployment<'a>) -> Vec<(Client<'a>, Client<'a>)> {
     let is_store = |client: &Client<'a>| !matches!(client, Client::Jobs(_) | Client::Services(_));
     let new: Vec<Client<'a>> = Client::all(after).into_iter().filter(is_store).collect();
@@ -86,8 +87,8 @@ fn pairs<'a>(before: Deployment<'a>, after: Deployment<'a>) -> Vec<(Client<'a>, 
     Client::all(before).into_iter().filter(is_store).filter_map(pair).collect()
 }
 
-/// What the agent is told, to `fill` a store or to `dump` it.
-fn words<'a>(client: &Client<'a>, what: &str) -> Vec<&'a str> {
+/// The agent's arguments to `fill` or `dump` a store.
+fn agent_arguments<'a>(client: &Client<'a>, what: &str) -> Vec<&'a str> {
     let (fill, dump): (Vec<&str>, Vec<&str>) = match client {
         Client::Redis(_) => {
             (vec!["redis-fill", "--prefix", OWN.trim_end_matches(':')], vec!["redis-dump", "--prefix", OWN])
@@ -100,8 +101,8 @@ fn words<'a>(client: &Client<'a>, what: &str) -> Vec<&'a str> {
         Client::Etcd(_) => (vec!["etcd-fill"], vec!["etcd-dump"]),
         Client::Jobs(_) | Client::Services(_) => (vec![], vec![]),
     };
-    let words = if what == "fill" { [fill, vec!["--cycle", "1"]].concat() } else { dump };
-    [vec!["dataset"], words].concat()
+    let agent_arguments = if what == "fill" { [fill, vec!["--cycle", "1"]].concat() } else { dump };
+    [vec!["dataset"], agent_arguments].concat()
 }
 
 fn streams(store: &Store) -> &[String] {
@@ -111,7 +112,7 @@ fn streams(store: &Store) -> &[String] {
     }
 }
 
-/// Both dumps, as the new store has to hold the data: its streams have as many replicas as the contract says there.
+/// Both dumps for comparison, with the old streams' replica counts set to what the contract requires of the new store.
 fn compared(new: &Client<'_>, before: &str, now: &str) -> Result<Compared, String> {
     Ok(match new {
         Client::Redis(_) => Compared::Redis { before: parse(before)?, now: parse(now)?, own: OWN.to_owned() },
@@ -124,12 +125,12 @@ fn compared(new: &Client<'_>, before: &str, now: &str) -> Result<Compared, Strin
             }
             Compared::Nats { before, now: parse(now)? }
         }
-        Client::Jobs(_) | Client::Services(_) => return Err("this is no store".to_owned()),
+        Client::Jobs(_) | Client::Services(_) => return Err("not a store".to_owned()),
     })
 }
 
 fn parse<T: DeserializeOwned>(dump: &str) -> Result<T, String> {
-    serde_json::from_str(dump).map_err(|error| format!("what was read cannot be understood: {error}"))
+    serde_json::from_str(dump).map_err(|error| format!("cannot parse the dump: {error}"))
 }
 
 #[cfg(test)]
@@ -138,7 +139,7 @@ mod tests {
     use crate::systems;
 
     #[test]
-    fn a_store_moves_to_the_one_of_its_name_and_its_streams_get_the_replicas_of_that_one() {
+    fn stores_are_paired_by_name_and_streams_need_the_new_replica_count() {
         let contract = systems::load("cordum").unwrap().contract;
         let (before, after) = (contract.deployment(Some("base")).unwrap(), contract.deployment(None).unwrap());
         let pairs = pairs(before, after);

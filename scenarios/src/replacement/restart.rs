@@ -1,4 +1,4 @@
-//! `release.restart`: all workloads are restarted at once, as a release does it.
+//! `release.restart`: all workloads are restarted at once, as in a release.
 
 use super::{Replacement, has_lasting_pods};
 use crate::workload::checks;
@@ -13,8 +13,8 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::time::Duration;
 
-/// Pods that are replaced one after the other leave others to answer: what remains is the time until clients know, on a machine
-/// that is busy with starting pods.
+/// A rolling restart leaves other pods serving, so this only covers the time for clients to switch, on a machine that
+/// is busy starting pods.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseRestart;
@@ -55,13 +55,13 @@ impl Scenario for ReleaseRestart {
     }
 }
 
-/// Whether its controller replaces its pods by itself.
+/// Whether the workload's controller replaces its pods automatically.
 fn rolls(workload: &Workload, snapshot: &Snapshot) -> bool {
     let is_it = |namespace: Option<String>, name: String| {
         namespace.as_ref() == Some(&workload.namespace) && name == workload.name
     };
     match workload.kind.as_str() {
-        // One that was left paused does not complete its restart, which is a finding.
+        // A paused Deployment does not complete its restart, which is a finding.
         "Deployment" => true,
         "StatefulSet" => {
             let object = snapshot.stateful_sets.iter().find(|it| is_it(it.namespace(), it.name_any()));

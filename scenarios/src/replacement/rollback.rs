@@ -1,4 +1,5 @@
-//! `release.rollback`: bad releases are rolled out, one after the other, and taken back: two whose pods do not start, and one that starts.
+//! `release.rollback`: bad releases are rolled out and rolled back in turn: two whose pods do not start, and one that
+//! starts.
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Writers, checks, now_us, start_asking};
@@ -16,8 +17,8 @@ use kube::ResourceExt;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// How long a Service with several pods may be without an answer: the old pods stay, so what remains is how busy the machine
-/// is.
+/// How long a Service with several pods may be unavailable. The old pods keep running, so this only allows for a busy
+/// machine.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseRollback;
@@ -49,11 +50,11 @@ impl Scenario for ReleaseRollback {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
-        let is_ours = |deployment: &v1::Deployment| {
+        let is_of_system = |deployment: &v1::Deployment| {
             let (namespace, name) = (deployment.namespace().unwrap_or_default(), deployment.name_any());
             ctx.workloads.contains(&Workload::new("Deployment", namespace, name))
         };
-        let deployments = snapshot.deployments.iter().filter(|deployment| is_ours(deployment));
+        let deployments = snapshot.deployments.iter().filter(|deployment| is_of_system(deployment));
         let (released, others): (Vec<_>, Vec<_>) = deployments.partition(|deployment| keeps_old_pods(deployment));
         for other in others {
             ctx.note(format!("Deployment {} is left as it is: a release of it stops its only pod", other.name_any()));
@@ -93,7 +94,7 @@ impl Scenario for ReleaseRollback {
     }
 }
 
-/// Takes releases back as people do, and checks that each Deployment lets them.
+/// Rolls the releases back as an operator would, and checks that each Deployment allows it.
 async fn roll_back(ctx: &ScenarioContext, releases: &[Release]) -> Result<(), Error> {
     for release in releases {
         let check = ctx.check(names::ROLLBACK_POSSIBLE, expectation::ROLLS_BACK.id);
@@ -106,8 +107,8 @@ async fn roll_back(ctx: &ScenarioContext, releases: &[Release]) -> Result<(), Er
     Ok(())
 }
 
-/// Whether it is expected that pods of the release before go on serving. Who stops the only pod first mostly has to, since two
-/// cannot use its volume; who creates Deployments by an operator gets them back as they were.
+/// Whether the previous release's pods are expected to keep serving. A single replica with `Recreate` is exempt, since
+/// two pods usually cannot share its volume; so is a Deployment owned by an operator, which would revert it.
 fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
     let Some(spec) = &deployment.spec else { return false };
     let recreates = spec.strategy.as_ref().is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"));
@@ -122,11 +123,11 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn who_stops_the_only_pod_first_is_left_as_it_is() {
+    fn single_replica_with_recreate_is_skipped() {
         for (replicas, strategy, paused, expected) in [
             (1, "RollingUpdate", false, true),
             (1, "Recreate", false, false),
-            // Several pods are there so that one is left.
+            // Several replicas exist so that one stays available.
             (3, "Recreate", false, true),
             (3, "RollingUpdate", true, false),
             (0, "RollingUpdate", false, false),

@@ -1,4 +1,5 @@
-//! `release.upgrade`: the deployment is rolled out over the release before, while clients use what both have.
+//! `release.upgrade`: the deployment is rolled out over the previous release, while clients use what both releases
+//! have.
 
 use super::{SERVED, SERVED_WITHIN};
 use crate::workload::{Client, Writers, checks, pods, start_asking};
@@ -23,10 +24,10 @@ use std::time::Duration;
 /// As for a restart: pods are replaced one after the other.
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
-/// Jobs and the like that Helm makes anew for each release.
+/// Marks hooks, such as Jobs, which Helm recreates for each release.
 const HOOK: &str = "/metadata/annotations/helm.sh~1hook";
 
-/// What Helm leaves where a release no longer has it.
+/// Marks objects that Helm keeps when a release no longer has them.
 const KEPT: &str = "/metadata/annotations/helm.sh~1resource-policy";
 
 pub struct ReleaseUpgrade;
@@ -60,7 +61,7 @@ impl Scenario for ReleaseUpgrade {
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
         let (control, writers) = match new_store(ctx.deployment(), &ctx.workloads) {
             Some(name) => {
-                ctx.note(format!("nobody writes to stores: the release before has no {name}"));
+                ctx.note(format!("no load on stores: the previous release has no {name}"));
                 (control, None)
             }
             None => Writers::start(ctx, &others, control).await?,
@@ -68,7 +69,7 @@ impl Scenario for ReleaseUpgrade {
         let removed = if by_helm { missing(before, &release.objects) } else { vec![] };
         let policies: Vec<Value> =
             release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
-        // Clients are let in as soon as others are shut out.
+        // Admit the clients together with the release's own policies.
         let objects = [release.objects.clone(), pods::policies_of_services(&ctx.endpoints, &policies)].concat();
         let upgrade = Upgrade::new(&ctx.run, objects, removed, release.workloads.to_vec());
         let observe = async {
@@ -99,7 +100,7 @@ fn check(ctx: &ScenarioContext, name: &str) -> Check {
     ctx.check(name, expectation::UPGRADES.id).when(Situation::Upgraded)
 }
 
-/// Prepares the release, and checks whether the API would take all of it. Jobs that Helm makes anew are deleted before.
+/// Prepares the release, and checks that the API would accept all of it. Helm hooks are deleted first.
 async fn is_accepted(ctx: &ScenarioContext, release: &Release, by_helm: bool) -> Result<bool, Error> {
     ctx.prepare_release(release).await?;
     if by_helm {
@@ -119,7 +120,8 @@ async fn is_accepted(ctx: &ScenarioContext, release: &Release, by_helm: bool) ->
     Ok(false)
 }
 
-/// A workload behind a store or a pipeline of the contract that the release before does not have. The contract is that of the new one.
+/// A workload behind a store or pipeline of the contract that the previous release lacks. The contract describes the
+/// new release.
 fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a str> {
     let is_there = |name: &str| {
         deployment.workload(name).is_none_or(|workload| {
@@ -132,7 +134,7 @@ fn new_store<'a>(deployment: Deployment<'a>, before: &[Workload]) -> Option<&'a 
     Client::all(deployment).iter().filter_map(Client::workload).find(|name| !is_there(name))
 }
 
-/// What a release no longer has of the one before.
+/// The objects of the previous release that the new one no longer has.
 fn missing(before: &[Value], after: &[Value]) -> Vec<Value> {
     let place = |object: &Value| {
         let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map(|(group, _)| group);
@@ -189,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_chart_no_longer_has_is_removed() {
+    fn objects_dropped_from_a_chart_are_removed() {
         let object =
             |kind: &str, name: &str| json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}});
         let mut kept = object("PersistentVolumeClaim", "data");

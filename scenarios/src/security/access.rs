@@ -1,6 +1,8 @@
-//! `security.access`: the API server is asked what accounts may do. They may do what is promised, and nothing else.
+//! `security.access`: queries the API server for the permissions of service accounts. They must have exactly the
+//! promised ones.
 //!
-//! A Role and its binding may be as documented while another binding, of the account or of a group that it is in, gives more.
+//! A Role and its binding may be as documented while another binding, of the account or of one of its groups, grants
+//! more.
 
 use gauntlet_cluster::reviews::{self, User};
 use gauntlet_core::contract::Deployment;
@@ -17,7 +19,7 @@ use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 
-/// Where a cluster keeps what rules over it.
+/// The namespace of the cluster's system components.
 const OF_CLUSTER: &str = "kube-system";
 
 pub struct SecurityAccess;
@@ -26,7 +28,7 @@ impl Scenario for SecurityAccess {
     fn info(&self) -> Info {
         Info {
             name: "security.access",
-            summary: "accounts may do with the Kubernetes API what is promised, and nothing else, as the API server tells it",
+            summary: "service accounts have exactly the promised Kubernetes API permissions, according to the API server",
             needs: &[Capability::ReviewAccess],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(300),
@@ -49,7 +51,7 @@ impl Scenario for SecurityAccess {
         ctx.phase(Phase::Observe);
         let anything = Request::new("delete", "secrets", "");
         if reviews::is_allowed(ctx.access(), &User::stranger(), &anything).await? {
-            ctx.inapplicable("the cluster allows everybody everything, whatever roles say");
+            ctx.inapplicable("the cluster does not enforce RBAC: every request is allowed");
             return Ok(());
         }
         let mut results = Vec::new();
@@ -66,7 +68,7 @@ async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<Chec
     let (namespace, name) = (promised.namespace.as_str(), promised.account.as_str());
     let check = ctx.check(names::PERMISSIONS, promised.promise.as_str());
     let check = check.about(Subject::workload(format!("ServiceAccount {name}"))).when(Situation::NoFault);
-    // Of one that is not there everything would be denied.
+    // A missing account would be denied everything.
     if !exists(ctx, namespace, name).await? {
         let (property, expected, found) = ("ServiceAccount".to_owned(), "to exist".to_owned(), "nothing".to_owned());
         let differences = vec![PropertyDifference { property: property.clone(), expected, found }];

@@ -1,5 +1,5 @@
-//! What pods may do, seen from inside them: `security.pods`; what their accounts may do with the Kubernetes API: `security.access`; whom
-//! stores with mutual TLS serve: `security.tls`; and who is served without a valid token: `security.tokens`.
+//! Security scenarios: pod privileges, seen from inside (`security.pods`); service account permissions
+//! (`security.access`); mutual TLS of stores (`security.tls`); and requests without a valid token (`security.tokens`).
 
 mod access;
 mod pods;

@@ -1,8 +1,8 @@
-//! `security.pods`: a container is added beside each one of a pod and looks at the processes there. They have no other user, no
-//! more capabilities and no more privileges than promised, cannot write to their root file system, and have no token for the
-//! Kubernetes API.
+//! `security.pods`: an ephemeral container is added beside each container of a pod and inspects its processes. They
+//! must run as the promised user with no more capabilities or privileges than promised, be unable to write to their
+//! root file system, and have no Kubernetes API token.
 //!
-//! Manifests only ask for that, and what they ask for in one place they may take back in another.
+//! Manifests only request these settings, and a setting in one place may be overridden in another.
 
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
@@ -23,18 +23,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What is added to a pod cannot be removed. It ends by itself after so many seconds, which is longer than it is needed.
+/// Ephemeral containers cannot be removed. They exit after this many seconds, which is longer than needed.
 const LIVES_FOR: u64 = 240;
 
 /// Many containers start at the same time.
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
-/// Nodes with this annotation may filter system calls of containers that have not asked for it.
+/// Nodes with this annotation may filter system calls of containers that did not request it.
 const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
 
 pub struct SecurityPods;
 
-/// A workload whose pods stay, and what its contract forbids them.
+/// A long-running workload and its security promise.
 #[derive(Clone, Copy)]
 struct Promised<'a> {
     workload: &'a Workload,
@@ -56,7 +56,7 @@ impl Scenario for SecurityPods {
     fn info(&self) -> Info {
         Info {
             name: "security.pods",
-            summary: "processes in pods have the promised user and no more rights than promised, as the kernel tells it",
+            summary: "processes in pods have the promised user and no more privileges than promised, according to the kernel",
             needs: &[Capability::EnterPods],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(240),
@@ -90,7 +90,7 @@ impl Scenario for SecurityPods {
     }
 }
 
-/// One of the workload's pods, which are all made from the same template.
+/// One of the workload's pods, which all have the same template.
 fn choose(ctx: &ScenarioContext, workload: &Workload, snapshot: &Snapshot) -> Option<Arc<Pod>> {
     let mut pods = ready::pods_of(workload, snapshot);
     pods.retain(|pod| ready::is_ready(pod));
@@ -120,7 +120,7 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pod: Option<Arc<
             }
             Err(why) => {
                 let container = format!("{container} of {}", pod.name_any());
-                ctx.note(format!("{container} cannot be looked at: {why}"));
+                ctx.note(format!("{container} cannot be inspected: {why}"));
                 unseen.insert(container, why);
             }
         }
@@ -128,7 +128,7 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pod: Option<Arc<
     judge(&check, confinement::compare(promised.security, &seen), unseen)
 }
 
-/// A difference counts whatever else was seen. Without one, everything must have been.
+/// Any difference breaks the promise. It holds only if every container was inspected.
 fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) -> CheckResult {
     let Comparison { properties, differences } = compared;
     if !differences.is_empty() {
@@ -140,13 +140,13 @@ fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) 
     check.held(Finding::Conformance { properties, differences })
 }
 
-/// A container to look at.
+/// A container to inspect.
 #[derive(Debug, PartialEq, Eq)]
 struct Place {
     namespace: String,
     pod: String,
     container: String,
-    /// The name of the one that looks.
+    /// The name of the inspecting ephemeral container.
     beside: String,
     /// Where its pod mounts a token for the Kubernetes API, at whatever path.
     token: Option<String>,
@@ -155,7 +155,7 @@ struct Place {
 /// The containers of a pod that run, sidecars among them.
 ///
 /// # Errors
-/// Why none can be told from the others.
+/// The containers share a process namespace, so their processes cannot be distinguished.
 fn places(pod: &Pod) -> Result<Vec<Place>, NotObserved> {
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let shares = |spec: &k8s_openapi::api::core::v1::PodSpec| {
@@ -180,7 +180,7 @@ fn places(pod: &Pod) -> Result<Vec<Place>, NotObserved> {
     Ok(places.collect())
 }
 
-/// Whether a container has a profile of system calls, by itself or from its pod.
+/// Whether a container has a seccomp profile, its own or its pod's.
 fn asks_for_filter(pod: &Pod, container: &str) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
@@ -190,7 +190,7 @@ fn asks_for_filter(pod: &Pod, container: &str) -> bool {
     own.or(of_pod).is_some_and(|profile| profile.type_ != "Unconfined")
 }
 
-/// Where a container has a token for the Kubernetes API. Those for other audiences are of no use there.
+/// The mount path of a container's Kubernetes API token. Tokens for other audiences do not count.
 fn token(pod: &Pod, container: &str) -> Option<String> {
     let spec = pod.spec.as_ref()?;
     let has_token = |volume: &&Volume| {
@@ -205,7 +205,7 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
     mounts.find(|mount| volumes.contains(&mount.name.as_str())).map(|mount| mount.mount_path.clone())
 }
 
-/// What is seen of a container from beside it, with its name.
+/// Inspects a container, and returns its name and confinement.
 async fn look(ctx: &ScenarioContext, place: Place) -> (String, Result<Confinement, String>) {
     let beside = ContainerRef { namespace: &place.namespace, pod: &place.pod, container: &place.beside };
     let found = enter(ctx, beside, &place.container).await;
@@ -222,10 +222,10 @@ async fn enter(ctx: &ScenarioContext, beside: ContainerRef<'_>, container: &str)
     probe::confinement(access, beside).await.map_err(|error| error.to_string())
 }
 
-/// Whether a container that was added to a pod runs.
+/// Checks that an ephemeral container is running.
 ///
 /// # Errors
-/// It does not.
+/// Why it is not running.
 fn is_running(snapshot: &Snapshot, place: ContainerRef<'_>) -> Result<(), String> {
     let is_it = |pod: &&Arc<Pod>| pod.name_any() == place.pod && pod.namespace().as_deref() == Some(place.namespace);
     let status = snapshot.pods.iter().find(is_it).and_then(|pod| pod.status.as_ref());
@@ -265,14 +265,14 @@ mod tests {
     }
 
     #[test]
-    fn what_runs_is_looked_at_and_sidecars_too() {
+    fn running_containers_and_sidecars_are_inspected() {
         let volume =
             |audience: Value| json!({"sources": [{"serviceAccountToken": {"path": "jwt", "audience": audience}}]});
         let mounts = |volume: &str| json!([{"name": volume, "mountPath": format!("/{volume}")}]);
         let spec = json!({
             "containers": [{"name": "web", "volumeMounts": mounts("vault")}],
             "initContainers": [{"name": "migrate"}, {"name": "proxy", "volumeMounts": mounts("api")}],
-            "ephemeralContainers": [{"name": "somebody"}],
+            "ephemeralContainers": [{"name": "debugger"}],
             "volumes": [{"name": "vault", "projected": volume(json!("vault"))}, {"name": "api", "projected": volume(Value::Null)}],
         });
         let places = places(&pod(&spec)).unwrap();
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_container_asks_for_a_filter_by_itself_or_with_its_pod() {
+    fn seccomp_profile_comes_from_the_container_or_its_pod() {
         let context = |profile: &str| match profile {
             "" => json!({}),
             profile => json!({"seccompProfile": {"type": profile}}),
@@ -302,14 +302,14 @@ mod tests {
     }
 
     #[test]
-    fn processes_that_cannot_be_told_apart_are_not_judged() {
+    fn shared_process_namespaces_are_not_judged() {
         for field in ["hostPID", "shareProcessNamespace"] {
             assert!(places(&pod(&json!({"containers": [], field: true}))).is_err(), "{field}");
         }
     }
 
     #[test]
-    fn only_what_was_seen_in_whole_holds() {
+    fn promise_holds_only_if_every_container_was_inspected() {
         let check = Check::new("security.pods", names::CONFINEMENT, "p");
         let (property, expected, found) = ("user".to_owned(), "999".to_owned(), "0".to_owned());
         let seen = Comparison { properties: vec![property.clone()], differences: vec![] };

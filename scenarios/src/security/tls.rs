@@ -1,9 +1,9 @@
-//! `security.tls`: a store whose clients have certificates serves nobody else. Each of its pods is asked without TLS, without a
-//! certificate, with one of another authority and with one that has expired, on the port for clients and on that between the
-//! store's members. It is also asked with the right one: without an answer to that, refusals say nothing. And its own certificate
-//! has to cover the names by which clients know the pod.
+//! `security.tls`: a store with client certificates must refuse all other clients. Each of its pods is probed without
+//! TLS, without a certificate, with a certificate of another authority and with an expired one, on the client port and
+//! on the port between members. A probe with the right certificate is the control: unless it is answered, refusals
+//! prove nothing. The server's certificate must also cover the names that clients use for the pod.
 //!
-//! - `questions`: who asks on which port
+//! - `questions`: which credentials are tried on which port
 //! - `judge`: from replies to results
 
 mod judge;
@@ -28,7 +28,7 @@ use questions::{Question, questions};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// Connections that are forwarded to one store at a time.
+/// The maximum number of concurrent forwarded connections to one store.
 const AT_ONCE: usize = 16;
 
 pub struct SecurityTls;
@@ -38,7 +38,7 @@ pub struct SecurityTls;
 struct Promised<'a> {
     store: &'a Store,
     workload: &'a Workload,
-    /// What its clients speak.
+    /// The client protocol.
     protocol: Protocol,
     /// The secret with the certificate.
     secret: &'a str,
@@ -131,7 +131,7 @@ fn results(check: &Check, promised: Promised<'_>, have_expired: bool, asked: &[A
     vec![judge::clients(check, asked), expired, judge::names(&check.named(names::NAMES_COVERED), asked)]
 }
 
-/// A question, and what came of it.
+/// A probe and its reply.
 #[derive(Debug)]
 struct Asked {
     pod: String,
@@ -140,7 +140,7 @@ struct Asked {
 }
 
 async fn ask(ctx: &ScenarioContext, clients: &Clients, free: &Semaphore, pod: &Pod, question: Question) -> Asked {
-    // It is never closed.
+    // The semaphore is never closed.
     let _place = free.acquire().await;
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let port = Port { namespace: &namespace, pod: &name, number: question.port };

@@ -1,7 +1,8 @@
-//! `security.tokens`: requests without a valid token are refused. Every pod that checks tokens is asked without one, with tokens that are
-//! not valid for one reason each, and with a valid one: where that is refused too, refusals say nothing.
+//! `security.tokens`: requests without a valid token are refused. Every pod that checks tokens gets requests without a
+//! token, with tokens that each have one flaw, and with a valid token. If the valid one is refused too, the refusals
+//! prove nothing.
 //!
-//! The issuer is no part of the deployment, which has a key of the run in place of the issuer's: see [`tokens`].
+//! The issuer is not part of the deployment, which is given a key of the run in place of the issuer's: see [`tokens`].
 
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
@@ -21,10 +22,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// Connections that are forwarded at a time.
+/// Maximum number of concurrent port forwards.
 const AT_ONCE: usize = 16;
 
-/// Whoever checks tokens has the keys already.
+/// Request timeout. The pod that checks tokens already has the keys.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 pub struct SecurityTokens;
@@ -63,7 +64,7 @@ impl Scenario for SecurityTokens {
         let keys = tokens::own()?;
         let mut results = Vec::new();
         for check in promised {
-            results.push(look_at(ctx, keys, check).await?);
+            results.push(check_tokens(ctx, keys, check).await?);
         }
         ctx.phase(Phase::Judge);
         results.into_iter().for_each(|result| ctx.record(result));
@@ -71,19 +72,19 @@ impl Scenario for SecurityTokens {
     }
 }
 
-/// What a request has to show: a token and what is wrong with it, or none.
-type Shown = Option<Flaw>;
+/// The token that a request presents, identified by its flaw; `None` for no token.
+type PresentedToken = Option<Flaw>;
 
-/// A request, and the status that it was answered with, or why there was none.
+/// A request and its response status, or the error.
 #[derive(Debug)]
-struct Asked {
+struct Exchange {
     pod: String,
     path: String,
-    shown: Shown,
+    shown: PresentedToken,
     status: Result<u16, String>,
 }
 
-async fn look_at(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<CheckResult, Error> {
+async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<CheckResult, Error> {
     let check = ctx.check(names::TOKENS_REQUIRED, promised.promise.as_str());
     let check = check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault);
     let Some(workload) = ctx.deployment().workload(promised.workload.as_str()) else {
@@ -111,7 +112,7 @@ async fn look_at(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> R
     Ok(judge(&check, &join_all(asking).await))
 }
 
-/// The tokens that are tried. Without a key that the deployment takes for the issuer's, none is valid.
+/// The tokens to try. A valid one exists only if the deployment trusts the run's key as the issuer's.
 fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<Flaw> {
     let all = [Flaw::None, Flaw::Expired, Flaw::ForeignSignature, Flaw::OtherIssuer, Flaw::OtherAudience];
     let is_tried = |flaw: &Flaw| match flaw {
@@ -128,39 +129,39 @@ async fn ask(
     pod: &Pod,
     number: u16,
     path: &str,
-    shown: Shown,
+    shown: PresentedToken,
     header: Option<(&str, &str)>,
-) -> Asked {
-    // It is never closed.
+) -> Exchange {
+    // The semaphore is never closed.
     let _place = free.acquire().await;
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let port = Port { namespace: &namespace, pod: &name, number };
     let status = forward::status(ctx.access(), port, path, header, ANSWERS_WITHIN).await;
-    Asked { path: path.to_owned(), shown, status: status.map_err(|error| error.message), pod: name }
+    Exchange { path: path.to_owned(), shown, status: status.map_err(|error| error.message), pod: name }
 }
 
-/// What an answer says.
+/// The evaluation of one response.
 #[derive(Debug, PartialEq, Eq)]
-enum Seen {
+enum Evaluation {
     AsPromised,
     /// What was expected, and what was found.
     Different(&'static str, String),
-    /// Why it says nothing.
-    Nothing(String),
+    /// Inconclusive, with the reason.
+    Inconclusive(String),
 }
 
-fn judge(check: &Check, asked: &[Asked]) -> CheckResult {
+fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
     let (mut properties, mut requests) = (BTreeSet::new(), BTreeMap::new());
-    // What is different, and the pods of which.
+    // Each difference, with the pods that show it.
     let mut found: BTreeMap<(String, &str, String), Vec<&str>> = BTreeMap::new();
     for one in asked {
         let property = format!("requests for {} {}", one.path, shown(one.shown));
         match seen(one, serves_valid_token(one, asked)) {
-            Seen::AsPromised => {}
-            Seen::Different(expected, what) => {
+            Evaluation::AsPromised => {}
+            Evaluation::Different(expected, what) => {
                 found.entry((property.clone(), expected, what)).or_default().push(&one.pod);
             }
-            Seen::Nothing(why) => {
+            Evaluation::Inconclusive(why) => {
                 requests.insert(format!("{property} to {}", one.pod), why);
                 continue;
             }
@@ -181,12 +182,12 @@ fn judge(check: &Check, asked: &[Asked]) -> CheckResult {
     }
 }
 
-fn shown(shown: Shown) -> &'static str {
+fn shown(shown: PresentedToken) -> &'static str {
     match shown {
         None => "without a token",
         Some(Flaw::None) => "with a valid token",
         Some(Flaw::Expired) => "with an expired token",
-        Some(Flaw::ForeignSignature) => "with a token that somebody else signed",
+        Some(Flaw::ForeignSignature) => "with a token signed by an untrusted key",
         Some(Flaw::OtherIssuer) => "with a token of another issuer",
         Some(Flaw::OtherAudience) => "with a token for another audience",
     }
@@ -197,7 +198,7 @@ fn is_refusal(status: u16) -> bool {
 }
 
 /// Whether the same pod serves the same request with a valid token.
-fn serves_valid_token(one: &Asked, asked: &[Asked]) -> bool {
+fn serves_valid_token(one: &Exchange, asked: &[Exchange]) -> bool {
     asked.iter().any(|other| {
         (&other.pod, &other.path, other.shown) == (&one.pod, &one.path, Some(Flaw::None))
             && other.status.as_ref().is_ok_and(|status| *status < 500 && *status != 429 && !is_refusal(*status))
@@ -205,21 +206,21 @@ fn serves_valid_token(one: &Asked, asked: &[Asked]) -> bool {
 }
 
 /// Refusals count only where a valid token is served.
-fn seen(one: &Asked, serves_valid_token: bool) -> Seen {
+fn seen(one: &Exchange, serves_valid_token: bool) -> Evaluation {
     let is_valid = one.shown == Some(Flaw::None);
     match &one.status {
-        Err(why) => Seen::Nothing(why.clone()),
-        Ok(status) if *status >= 500 || *status == 429 => Seen::Nothing(format!("status {status}")),
+        Err(why) => Evaluation::Inconclusive(why.clone()),
+        Ok(status) if *status >= 500 || *status == 429 => Evaluation::Inconclusive(format!("status {status}")),
         Ok(status) if is_valid && is_refusal(*status) => {
-            Seen::Different("served", format!("refused with status {status}"))
+            Evaluation::Different("served", format!("refused with status {status}"))
         }
         Ok(status) if !is_valid && !is_refusal(*status) => {
-            Seen::Different("refused", format!("served with status {status}"))
+            Evaluation::Different("refused", format!("served with status {status}"))
         }
-        Ok(status) if !serves_valid_token => {
-            Seen::Nothing(format!("status {status}, and no valid token was served that would show what it is for"))
-        }
-        Ok(_) => Seen::AsPromised,
+        Ok(status) if !serves_valid_token => Evaluation::Inconclusive(format!(
+            "status {status}, which is inconclusive because no request with a valid token was served"
+        )),
+        Ok(_) => Evaluation::AsPromised,
     }
 }
 
@@ -228,8 +229,8 @@ mod tests {
     use super::*;
     use gauntlet_core::Outcome;
 
-    fn asked(pod: &str, shown: Shown, status: Result<u16, &str>) -> Asked {
-        Asked { pod: pod.to_owned(), path: "/".to_owned(), shown, status: status.map_err(str::to_owned) }
+    fn asked(pod: &str, shown: PresentedToken, status: Result<u16, &str>) -> Exchange {
+        Exchange { pod: pod.to_owned(), path: "/".to_owned(), shown, status: status.map_err(str::to_owned) }
     }
 
     fn check() -> Check {
@@ -241,7 +242,7 @@ mod tests {
         // The answers to requests without a token, with an expired one, and with a valid one.
         for (without, expired, valid, outcome) in [
             (Ok(401), Ok(403), Ok(200), Outcome::Held),
-            // Whether there is such a page, the program behind it decides.
+            // A 404 comes from the backend, so the token was accepted.
             (Ok(401), Ok(401), Ok(404), Outcome::Held),
             (Ok(200), Ok(401), Ok(200), Outcome::Broken),
             (Ok(404), Ok(401), Ok(404), Outcome::Broken),

@@ -1,9 +1,9 @@
-//! A pod of ours where the controller of Ingresses stands: whether routes lead to somebody, and whether jobs are done.
+//! A harness pod in place of the ingress controller. It checks that routes reach a backend and that jobs complete.
 
 use crate::ingress::proxy;
 use crate::ingress::table::{Route, routes};
 use crate::workload::guest::Guest;
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_core::Error;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_engine::ScenarioContext;
@@ -19,20 +19,20 @@ const STARTS_WITHIN: Duration = Duration::from_secs(90);
 /// How long a job may take until it counts as waiting. When nothing is wrong, a contract may allow more.
 const JOB_WAITS_AFTER: Duration = Duration::from_secs(10);
 
-/// The pod, while it runs.
+/// The running stand-in pod.
 pub struct Controller<'a> {
     ctx: &'a ScenarioContext,
     guest: Guest<'a>,
 }
 
-/// What `agent probe` says of one address.
+/// The output of `agent probe` for one address.
 #[derive(Deserialize)]
 struct Probed {
     target: String,
     outcome: String,
 }
 
-/// What `agent ask` says.
+/// The output of `agent ask`.
 #[derive(Deserialize)]
 struct Answer {
     status: u16,
@@ -42,9 +42,9 @@ struct Answer {
 
 impl<'a> Controller<'a> {
     /// # Errors
-    /// It does not start.
+    /// The pod does not start.
     pub async fn start(ctx: &'a ScenarioContext) -> Result<Self, Error> {
-        // Nothing listens there: no Service of the deployment sends anything to a pod that is never ready.
+        // Nothing listens on this port, so the pod is never ready and no Service routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let guest = Guest::start(ctx, proxy::place(), json!({}), vec![], never).await?;
         let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
@@ -54,14 +54,14 @@ impl<'a> Controller<'a> {
         };
         match guest.is_up(STARTS_WITHIN, all_run).await? {
             true => Ok(Self { ctx, guest }),
-            false => Err(Error::harness("the pod in place of the controller of Ingresses does not stay up")),
+            false => Err(Error::harness("the stand-in pod for the ingress controller does not stay up")),
         }
     }
 
-    /// The first route of an Ingress, as it is now, behind which nobody answers, and what there is instead.
+    /// Describes the first route of the live Ingress whose backend does not respond.
     ///
     /// # Errors
-    /// It could not be tried.
+    /// The routes could not be probed.
     pub async fn silent_route(&self, ingress: &str) -> Result<Option<String>, Error> {
         let routes = self.routes(ingress).await?;
         if let Some(route) = routes.iter().find(|route| route.backend.is_err()) {
@@ -73,7 +73,7 @@ impl<'a> Controller<'a> {
             .guest
             .agent(&["probe", &targets], Duration::ZERO)
             .await
-            .map_err(|why| Error::harness(format!("cannot try the routes of the Ingress {ingress}: {why}")))?;
+            .map_err(|why| Error::harness(format!("cannot probe the routes of the Ingress {ingress}: {why}")))?;
         let silent = seen.iter().find(|probed| probed.outcome != "open");
         Ok(silent.map(|probed| format!("{}: {}", probed.target, probed.outcome)))
     }
@@ -86,16 +86,16 @@ impl<'a> Controller<'a> {
         let namespace = objects[place]["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
         let api: Api<Ingress> = Api::namespaced(self.ctx.access().client.clone(), &namespace);
         let live = api.get(ingress).await;
-        let live = live.map_err(|error| Error::harness(format!("cannot read {ingress}: {}", said(&error))))?;
+        let live = live.map_err(|error| Error::harness(format!("cannot read {ingress}: {}", error_message(&error))))?;
         objects[place]["spec"] = json!(live.spec);
         let own: Vec<Route> = routes(&objects).into_iter().filter(|route| route.ingress == ingress).collect();
         if own.is_empty() { Err(Error::harness(format!("the Ingress {ingress} has no route"))) } else { Ok(own) }
     }
 
-    /// Hands in a job: nothing where it is done in time, or else how it stands.
+    /// Submits a job. Returns `None` if it completes in time, or else its last state.
     ///
     /// # Errors
-    /// It was not accepted, or nobody tells how it stands: that is no job that waits.
+    /// The job was not accepted, so it does not count as waiting.
     pub async fn waiting_job(&self, pipeline: &Pipeline) -> Result<Option<String>, Error> {
         let accepted = self.ask(&pipeline.submit_url, &["--post", "--body"]).await.map_err(Error::harness)?;
         let id = accepted["id"].as_str().ok_or_else(|| Error::harness("a job was accepted without an id"))?;
@@ -109,11 +109,11 @@ impl<'a> Controller<'a> {
         Ok(done.err().map(|late| late.last_seen))
     }
 
-    /// The JSON that a URL of a Service answers with.
+    /// Requests a Service's URL and parses the JSON response.
     async fn ask(&self, url: &str, options: &[&str]) -> Result<Value, String> {
         let (service, namespace, port) = address(url).ok_or_else(|| format!("{url} names no Service"))?;
         let api: Api<Service> = Api::namespaced(self.ctx.access().client.clone(), namespace);
-        let found = api.get(service).await.map_err(|error| said(&error))?;
+        let found = api.get(service).await.map_err(|error| error_message(&error))?;
         let ip = found.spec.and_then(|spec| spec.cluster_ip).ok_or_else(|| format!("{service} has no address"))?;
         let at = format!("--at={ip}:{port}");
         let answer: Answer = self.guest.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
@@ -124,10 +124,10 @@ impl<'a> Controller<'a> {
         serde_json::from_str(&body).map_err(|error| format!("{url} does not answer in JSON: {error}"))
     }
 
-    /// Takes away what is ours.
+    /// Deletes the stand-in's objects.
     ///
     /// # Errors
-    /// What the API said.
+    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         self.guest.remove().await
     }

@@ -1,11 +1,11 @@
-//! Which symptoms are produced at the same time: those that do not disturb each other, so that their waits are one. Pure.
+//! Groups symptoms that do not interfere, so that they are produced and awaited concurrently. Pure.
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
 use std::collections::BTreeSet;
 
-/// Each may bring a further pod, for which quotas must have room.
+/// Maximum group size. Each symptom may add a pod, which must fit in the quotas.
 const AT_ONCE: usize = 3;
 
 /// Groups of symptoms, each in the order of the contract. Those that affect everything come last, by themselves.
@@ -27,7 +27,7 @@ pub fn groups(deployment: Deployment<'_>) -> Vec<Vec<&Symptom>> {
     groups.into_iter().map(|(_, group)| group).chain(alone.into_iter().map(|symptom| vec![symptom])).collect()
 }
 
-/// A store with fewer members, another Service or another job to form it, and a node that is stopped are noticed by others.
+/// Whether a symptom affects other workloads: it stops a node or changes a store's StatefulSet, Service or init Job.
 fn is_alone(deployment: Deployment<'_>, symptom: &Symptom) -> bool {
     let Some(cause) = &symptom.cause else { return true };
     let is_of_store = |store: &Store| match cause.kind {
@@ -93,7 +93,7 @@ troubleshooting:
 ";
 
     #[test]
-    fn symptoms_of_different_workloads_are_produced_at_once_and_those_of_everything_alone() {
+    fn independent_symptoms_are_grouped_and_global_ones_run_alone() {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let groups = groups(contract.deployment(None).unwrap());
         let names: Vec<Vec<&str>> =

@@ -1,9 +1,9 @@
-//! Whether a symptom shows: what has to be asked for it.
+//! Queries the cluster to detect whether a symptom is present.
 
 use super::controller::Controller;
 use super::sign::{Restarts, not_scaled, pending_claim, ready_endpoints, restarts, shows_on_pods};
 use crate::monitoring::targets::{Live, targets};
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready::{self, pod_problem};
 use gauntlet_cluster::startup::Workload;
@@ -21,13 +21,13 @@ use kube::{Api, ResourceExt};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// A line counts for so many seconds after it was written.
+/// Maximum age of a matching log line, in seconds.
 const LINE_COUNTS_FOR: i64 = 10;
 
-/// What was seen.
+/// The result of checking for a symptom.
 pub struct Seen {
     pub shows: bool,
-    /// How it looks, in words.
+    /// A description of the observed state.
     pub state: String,
 }
 
@@ -36,31 +36,31 @@ pub struct Look<'a> {
     ctx: &'a ScenarioContext,
     controller: Option<&'a Controller<'a>>,
     pub symptom: &'a Symptom,
-    /// Before the mistake.
+    /// Restart counts before the mistake.
     restarts: Restarts,
 }
 
-/// What starts to notice a cause.
+/// The workload that is restarted to pick up a cause.
 pub fn restarted(deployment: Deployment<'_>, cause: &Cause) -> Option<Workload> {
     let workload = deployment.workload(cause.restarts.as_ref()?.as_str())?;
     Some(Workload::new(workload.kind.as_str(), cause.namespace.as_str(), workload.name.as_str()))
 }
 
 impl<'a> Look<'a> {
-    /// `controller` has to be there for signs that are looked for from outside.
+    /// `controller` is required for signs that are only visible from outside.
     pub fn new(ctx: &'a ScenarioContext, controller: Option<&'a Controller<'a>>, symptom: &'a Symptom) -> Self {
         Self { ctx, controller, symptom, restarts: restarts(&ctx.view().snapshot().pods) }
     }
 
     /// # Errors
-    /// Nobody says whether it shows.
+    /// The symptom's presence could not be determined.
     pub async fn look(&self) -> Result<Seen, Error> {
         match &self.symptom.seen {
             Sign::NodeNotReady => Ok(self.nodes()),
             Sign::Log(line) => self.log(line).await,
             Sign::RouteSilent(ingress) => {
                 let silent = self.controller()?.silent_route(ingress.as_str()).await?;
-                Ok(seen(silent, || format!("somebody answers behind every route of {}", ingress.value)))
+                Ok(seen(silent, || format!("every route of {} has a responding backend", ingress.value)))
             }
             Sign::JobsWait(name) => {
                 let waiting = self.controller()?.waiting_job(self.pipeline(name.as_str())?).await?;
@@ -74,7 +74,7 @@ impl<'a> Look<'a> {
     }
 
     fn controller(&self) -> Result<&Controller<'a>, Error> {
-        self.controller.ok_or_else(|| Error::harness("nobody stands where the controller of Ingresses does"))
+        self.controller.ok_or_else(|| Error::harness("no stand-in for the ingress controller is running"))
     }
 
     fn pipeline(&self, name: &str) -> Result<&Pipeline, Error> {
@@ -92,8 +92,8 @@ impl<'a> Look<'a> {
             Sign::NotScraped => self.scraped(namespace, name).await,
             Sign::NotScaled => {
                 let api: Api<HorizontalPodAutoscaler> = Api::namespaced(self.ctx.access().client.clone(), namespace);
-                let found = api.get(name).await.map_err(|error| unread(name, &error))?;
-                Ok(seen(not_scaled(&found), || format!("{name} knows how many pods are needed")))
+                let found = api.get(name).await.map_err(|error| read_error(name, &error))?;
+                Ok(seen(not_scaled(&found), || format!("{name} can compute its desired replica count")))
             }
             _ => self.pods(cause).await,
         }
@@ -103,13 +103,13 @@ impl<'a> Look<'a> {
         let (kind, namespace, name) = (cause.kind.as_str(), cause.namespace.as_str(), cause.name.as_str());
         let workload = restarted(self.ctx.deployment(), cause).unwrap_or_else(|| Workload::new(kind, namespace, name));
         let snapshot = self.ctx.view().snapshot();
-        // What is about to end says nothing of the workload as it is now.
+        // Terminating pods do not reflect the workload's current state.
         let pods = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         let pods: Vec<&Arc<Pod>> = pods.collect();
         let shows = match self.symptom.seen {
             Sign::ClaimPending => {
                 let api: Api<PersistentVolumeClaim> = Api::namespaced(self.ctx.access().client.clone(), namespace);
-                let claims = api.list(&ListParams::default()).await.map_err(|error| unread("claims", &error))?;
+                let claims = api.list(&ListParams::default()).await.map_err(|error| read_error("claims", &error))?;
                 pending_claim(&pods, &claims.items).is_some()
             }
             Sign::Unfinished if jobs::ended(&snapshot, namespace, &workload.name).is_ok() => false,
@@ -117,14 +117,14 @@ impl<'a> Look<'a> {
         };
         let problems: Vec<String> = pods.iter().filter_map(|pod| pod_problem(pod)).collect();
         let name = &workload.name;
-        let state = if problems.is_empty() { format!("all pods of {name} are in order") } else { problems.join("; ") };
+        let state = if problems.is_empty() { format!("all pods of {name} are healthy") } else { problems.join("; ") };
         Ok(Seen { shows, state })
     }
 
     /// Whether the monitors that were deployed lead to a pod through the Service, with the labels that it has now.
     async fn scraped(&self, namespace: &str, name: &str) -> Result<Seen, Error> {
         let api: Api<Service> = Api::namespaced(self.ctx.access().client.clone(), namespace);
-        let live = api.get(name).await.map_err(|error| unread(name, &error))?;
+        let live = api.get(name).await.map_err(|error| read_error(name, &error))?;
         let mut objects: Vec<Value> = self.ctx.deployed_objects().to_vec();
         let is_it = |object: &&mut Value| {
             let metadata = &object["metadata"];
@@ -144,7 +144,7 @@ impl<'a> Look<'a> {
         let api: Api<EndpointSlice> = Api::namespaced(self.ctx.access().client.clone(), namespace);
         let of_service = ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
         let slices = api.list(&of_service).await;
-        slices.map(|slices| slices.items).map_err(|error| unread(&format!("endpoints of {service}"), &error))
+        slices.map(|slices| slices.items).map_err(|error| read_error(&format!("endpoints of {service}"), &error))
     }
 
     async fn log(&self, line: &LogLine) -> Result<Seen, Error> {
@@ -157,14 +157,14 @@ impl<'a> Look<'a> {
         for (pod, container, runs) in &containers {
             let place = ContainerRef { namespace: &workload.namespace, pod, container };
             let log = exec::recent_log(self.ctx.access(), place, LINE_COUNTS_FOR).await;
-            // The log of one that has ended may be gone by now.
+            // The log of an exited container may already be gone.
             let log = log.or_else(|why| if *runs { Err(why) } else { Ok(String::new()) });
             let log = log.map_err(|why| Error::harness(format!("cannot read the log of {place}: {why}")))?;
             if log.lines().any(|written| written.contains(&line.has)) {
                 return Ok(Seen { shows: true, state: format!("{pod} writes `{}`", line.has) });
             }
         }
-        // A Job ends when all is well. Anybody else who does not run is silent, and says nothing with that.
+        // A healthy Job exits. For other workloads, a missing line proves nothing if no container runs.
         if !containers.iter().any(|(.., runs)| *runs) && workload.is_serving() {
             return Err(Error::harness(format!("no container of {name} runs")));
         }
@@ -182,7 +182,8 @@ impl<'a> Look<'a> {
     }
 }
 
-/// The names of pods and of their containers that have a log, and whether each runs: a program that fails often ends with the line.
+/// Pod and container names of containers that have a log, and whether each runs. A failing program often logs the line
+/// as it exits.
 fn started_containers<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Vec<(String, String, bool)> {
     let started = |pod: &Arc<Pod>| {
         let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
@@ -196,13 +197,13 @@ fn started_containers<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Vec<(Stri
     pods.flat_map(started).collect()
 }
 
-/// A symptom that shows has words for how; `otherwise` has those for one that does not.
+/// Builds a `Seen` from the description of a present symptom; `otherwise` describes its absence.
 fn seen(symptom: Option<String>, otherwise: impl FnOnce() -> String) -> Seen {
     Seen { shows: symptom.is_some(), state: symptom.unwrap_or_else(otherwise) }
 }
 
-fn unread(what: &str, error: &kube::Error) -> Error {
-    Error::harness(format!("cannot read {what}: {}", said(error)))
+fn read_error(what: &str, error: &kube::Error) -> Error {
+    Error::harness(format!("cannot read {what}: {}", error_message(error)))
 }
 
 #[cfg(test)]

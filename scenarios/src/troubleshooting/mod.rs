@@ -1,10 +1,10 @@
-//! What the document says of symptoms: `troubleshooting.symptoms`.
+//! `troubleshooting.symptoms`: tests the symptoms that a system's document lists.
 //!
 //! - `symptoms`: the scenario
 //! - `groups`: which symptoms are produced at the same time
-//! - `look`: whether a symptom shows
-//! - `sign`: the same of pods, purely
-//! - `controller`: a pod of ours where the controller of Ingresses stands, for what shows from outside only
+//! - `look`: detects whether a symptom is present
+//! - `sign`: the pure part of that detection
+//! - `controller`: a harness pod in place of the ingress controller, for symptoms that are only visible from outside
 
 mod controller;
 mod groups;

@@ -1,4 +1,4 @@
-//! Whether a symptom shows on pods, Services and autoscalers, by what the cluster says of them. Pure.
+//! Detects symptoms from the status of pods, Services and autoscalers. Pure.
 
 use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_core::contract::troubleshooting::Sign;
@@ -25,7 +25,7 @@ pub fn restarts(pods: &[Arc<Pod>]) -> Restarts {
     pods.iter().flat_map(of_pod).collect()
 }
 
-/// Whether one of these pods shows it. `before` are the restarts of all pods before the mistake.
+/// Whether one of these pods shows the sign. `before` holds the restart counts before the mistake.
 pub fn shows_on_pods(sign: &Sign, pods: &[&Arc<Pod>], before: &Restarts, now: Timestamp) -> bool {
     pods.iter().any(|pod| match sign {
         Sign::Status(status) => has_status(pod, status),
@@ -43,13 +43,13 @@ pub fn ready_endpoints(slices: &[EndpointSlice]) -> usize {
     endpoints.filter(|it| is_ready(it.conditions.as_ref().and_then(|conditions| conditions.ready))).count()
 }
 
-/// The claim without a volume for which one of these pods finds no node.
+/// The pending claim that makes one of these pods unschedulable.
 pub fn pending_claim(pods: &[&Arc<Pod>], claims: &[PersistentVolumeClaim]) -> Option<String> {
     let is_pending = |name: &str| {
         let claim = claims.iter().find(|claim| claim.name_any() == name);
         claim.and_then(|claim| claim.status.as_ref()?.phase.as_deref()) == Some("Pending")
     };
-    let waiting = pods.iter().filter(|pod| finds_no_node(pod)).filter_map(|pod| pod.spec.as_ref());
+    let waiting = pods.iter().filter(|pod| is_unschedulable(pod)).filter_map(|pod| pod.spec.as_ref());
     let mut names = waiting.flat_map(|spec| spec.volumes.iter().flatten()).filter_map(|volume| {
         let claim = volume.persistent_volume_claim.as_ref()?;
         Some(claim.claim_name.clone())
@@ -57,7 +57,7 @@ pub fn pending_claim(pods: &[&Arc<Pod>], claims: &[PersistentVolumeClaim]) -> Op
     names.find(|name| is_pending(name))
 }
 
-/// Why the autoscaler does not know how many pods are needed.
+/// Why the autoscaler cannot compute a replica count.
 pub fn not_scaled(autoscaler: &HorizontalPodAutoscaler) -> Option<String> {
     let conditions = autoscaler.status.as_ref()?.conditions.as_ref()?;
     let inactive = conditions.iter().find(|it| it.type_ == "ScalingActive" && it.status == "False")?;
@@ -71,8 +71,8 @@ fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     initial.into_iter().chain(others).flatten()
 }
 
-/// Every new pod is pending for a moment, also before the scheduler has looked at it.
-fn finds_no_node(pod: &Pod) -> bool {
+/// Whether the pod is unschedulable. The phase is not enough: every new pod is briefly `Pending`.
+fn is_unschedulable(pod: &Pod) -> bool {
     let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     conditions.any(|condition| condition.type_ == "PodScheduled" && condition.status == "False")
 }
@@ -80,14 +80,14 @@ fn finds_no_node(pod: &Pod) -> bool {
 /// Whether `kubectl get pods` may show this status.
 fn has_status(pod: &Pod, wanted: &str) -> bool {
     if wanted == "Pending" {
-        return finds_no_node(pod);
+        return is_unschedulable(pod);
     }
     let reason = |status: &ContainerStatus| {
         let state = status.state.as_ref()?;
         let waiting = state.waiting.as_ref().and_then(|waiting| waiting.reason.clone());
         waiting.or(state.terminated.as_ref().and_then(|ended| ended.reason.clone()))
     };
-    // The status of an end is there until the container is started again, which may be at once.
+    // The terminated state lasts only until the restart, which may be immediate.
     let last_end = |status: &ContainerStatus| {
         let ended = status.last_state.as_ref().filter(|_| !status.ready)?.terminated.as_ref()?;
         ended.reason.clone()
@@ -123,7 +123,7 @@ fn fails_readiness(pod: &Pod, now: Timestamp) -> bool {
     !is_ready(pod) && pod.spec.iter().flat_map(|spec| &spec.containers).any(fails)
 }
 
-/// How long a readiness probe takes to fail for good.
+/// How long a readiness probe takes to reach its failure threshold.
 fn time_to_fail(container: &Container) -> Option<Duration> {
     let probe = container.readiness_probe.as_ref()?;
     let seconds = probe.initial_delay_seconds.unwrap_or(0)
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn an_end_counts_until_the_container_is_ready_again() {
+    fn last_termination_counts_until_the_container_is_ready() {
         let last = json!({"terminated": {"exitCode": 137, "reason": "OOMKilled"}});
         for (ready, expected) in [(false, true), (true, false)] {
             let mut pod = json!(*pod(&json!({"running": {}}), &json!([])));
@@ -207,13 +207,13 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_is_waited_for_where_its_pod_finds_no_node() {
+    fn pending_claim_counts_only_if_its_pod_is_unschedulable() {
         let claim =
             |phase: &str| from_value(json!({"metadata": {"name": "data"}, "status": {"phase": phase}})).unwrap();
         for (conditions, phase, expected) in [
             (unscheduled(), "Pending", Some("data")),
             (unscheduled(), "Bound", None),
-            // Its volume may be about to be made.
+            // The volume may be about to be provisioned.
             (json!([]), "Pending", None),
         ] {
             let found = pending_claim(&[&pod(&json!({}), &conditions)], &[claim(phase)]);
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn an_autoscaler_that_knows_no_number_says_why() {
+    fn inactive_autoscaler_reports_its_reason() {
         for (status, expected) in [("False", Some("no metrics")), ("True", None)] {
             let condition = json!({"type": "ScalingActive", "status": status, "message": "no metrics"});
             let spec = json!({"maxReplicas": 3, "scaleTargetRef": {"kind": "Deployment", "name": "web"}});

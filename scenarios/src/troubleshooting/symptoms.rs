@@ -1,4 +1,4 @@
-//! `troubleshooting.symptoms`: each symptom of the document is produced from its cause, and gone once that is corrected.
+//! `troubleshooting.symptoms`: each documented cause produces its symptom, which clears once the cause is corrected.
 
 use super::controller::Controller;
 use super::groups::groups;
@@ -20,15 +20,15 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long a symptom may take to show: programs try for a minute to reach what they need, and only their second end is followed by a
-/// pause.
+/// How long a symptom may take to appear: programs retry their dependencies for a minute, and back-off only starts
+/// after the second exit.
 const SHOWS_WITHIN: Duration = Duration::from_secs(150);
 
-/// How long everything may take to be as it is without a mistake.
+/// How long the system may take to settle before a mistake is injected.
 const SETTLES_WITHIN: Duration = Duration::from_secs(90);
 
-/// How long it may take to go once everything is ready again.
-const GOES_WITHIN: Duration = Duration::from_secs(90);
+/// How long a symptom may take to clear once everything is ready again.
+const CLEARS_WITHIN: Duration = Duration::from_secs(90);
 
 pub struct TroubleshootingSymptoms;
 
@@ -36,7 +36,7 @@ impl Scenario for TroubleshootingSymptoms {
     fn info(&self) -> Info {
         Info {
             name: "troubleshooting.symptoms",
-            summary: "documented causes produce their symptoms, which go once the cause is corrected",
+            summary: "documented causes produce their symptoms, which clear once the cause is corrected",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(2400),
@@ -84,7 +84,7 @@ fn check(ctx: &ScenarioContext, name: &str, symptom: &Symptom) -> Check {
     ctx.check(name, symptom.promise.as_str()).about(Subject::workload(symptom.symptom.as_str()))
 }
 
-/// Produces symptoms at the same time and corrects their causes; whether the system is as before.
+/// Produces symptoms concurrently and corrects their causes. Returns whether the system recovered.
 async fn try_group(
     ctx: &ScenarioContext,
     controller: Option<&Controller<'_>>,
@@ -94,7 +94,7 @@ async fn try_group(
     let (mut looks, mut states) = (Vec::new(), Vec::new());
     for symptom in group {
         let look = Look::new(ctx, controller, symptom);
-        // What it would show by may still be from before: autoscalers know nothing of pods that have just started.
+        // The sign may be left over from before: autoscalers have no metrics for pods that have just started.
         let _ = wait(ctx, &look, false, SETTLES_WITHIN).await;
         let before = look.look().await?;
         if before.shows {
@@ -121,7 +121,7 @@ async fn try_group(
             None => nodes.push(outage(ctx)?),
         }
     }
-    // A node is stopped by itself, so that there are faults of one kind only.
+    // A node outage is always alone in its group, so all faults have one type.
     match (mistakes.is_empty(), nodes.is_empty()) {
         (false, _) => produce(ctx, &looks, mistakes, &control).await,
         (true, false) => produce(ctx, &looks, nodes, &control).await,
@@ -129,7 +129,7 @@ async fn try_group(
     }
 }
 
-/// The node whose loss is noticed most.
+/// An outage of the node whose loss has the most impact.
 fn outage(ctx: &ScenarioContext) -> Result<NodeOutage, Error> {
     let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
     let node = hardest(ctx, &nodes).and_then(|group| group.first());
@@ -137,7 +137,7 @@ fn outage(ctx: &ScenarioContext) -> Result<NodeOutage, Error> {
     Ok(NodeOutage::stop(node.as_str()))
 }
 
-/// Makes the mistakes, waits for the symptoms, and corrects them; whether the system is as before.
+/// Injects the faults, waits for the symptoms, and heals the faults. Returns whether the system recovered.
 async fn produce<F: Fault>(
     ctx: &ScenarioContext,
     looks: &[Look<'_>],
@@ -168,12 +168,12 @@ async fn produce<F: Fault>(
         return Ok(false);
     }
     let gone = join_all(looks.iter().zip(observed.seen).map(async |(look, has_shown)| {
-        let gone = wait(ctx, look, false, GOES_WITHIN).await;
+        let gone = wait(ctx, look, false, CLEARS_WITHIN).await;
         let check = check(ctx, names::SYMPTOM_GOES, look.symptom);
         match &gone {
             Err(late) => ctx.record(check.broken(late.finding(None))),
             Ok(()) if has_shown => ctx.record(check.held(Finding::AsExpected)),
-            // What never showed cannot go.
+            // A symptom that never appeared cannot clear.
             Ok(()) => {}
         }
         gone.is_ok()
@@ -181,16 +181,17 @@ async fn produce<F: Fault>(
     Ok(gone.await.into_iter().all(|is_gone| is_gone))
 }
 
-/// Whether the cluster may be why a cause has no symptom: the API takes NetworkPolicies also where nothing enforces them.
+/// Whether the cluster may be why a cause has no symptom: the API accepts NetworkPolicies even if nothing enforces
+/// them.
 fn may_be_ignored(symptom: &Symptom, capabilities: &BTreeSet<Capability>) -> bool {
     let is_policy = symptom.cause.as_ref().is_some_and(|cause| cause.kind == CauseKind::NetworkPolicy);
     is_policy && !capabilities.contains(&Capability::EnforcePolicies)
 }
 
-/// Waits until the symptom shows, or does not.
+/// Waits until the symptom is present or absent, as `shows` specifies.
 async fn wait(ctx: &ScenarioContext, look: &Look<'_>, shows: bool, within: Duration) -> Result<(), TimedOut<String>> {
     let symptom = &look.symptom.symptom.value;
-    let what = format!("the symptom `{symptom}` to {}", if shows { "show" } else { "go" });
+    let what = format!("the symptom `{symptom}` to {}", if shows { "appear" } else { "clear" });
     let is_so = async || match look.look().await {
         Ok(seen) if seen.shows == shows => Ok(()),
         Ok(seen) => Err(seen.state),

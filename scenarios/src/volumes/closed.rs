@@ -1,10 +1,10 @@
-//! A policy keeps pods from volumes that are not theirs: the API server is asked, without anything being made, whether it would take such
-//! a pod.
+//! Checks that a policy denies pods access to other pods' volumes, by creating such a pod in a server-side dry run.
 //!
-//! Policies of this kind are kept by an engine that a cluster may lack. Then nothing but their text can be judged, and the result says so.
+//! Such policies are enforced by an engine that a cluster may lack. Then only their text can be judged, and the result
+//! says so.
 
 use super::own;
-use gauntlet_cluster::access::said;
+use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
@@ -18,12 +18,12 @@ use kube::api::{Api, DynamicObject, PostParams};
 use kube::core::{GroupVersionKind, TypeMeta};
 use serde_json::{Value, json};
 
-/// Who keeps the policy.
+/// The state of the policy engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Engine {
-    /// Somebody has written into the status of the policy.
+    /// An engine has written the policy's status.
     Works,
-    /// Nobody has taken notice of the policy.
+    /// No engine has processed the policy.
     Absent,
     /// There is no such policy.
     WithoutPolicy,
@@ -50,7 +50,7 @@ pub async fn judge(
     Ok(last.unwrap_or_else(|| check.unknown(Finding::not_observed(NotObserved::NoClaim))))
 }
 
-/// `owner` and `stranger` are why the API server refuses a pod that may have the volume and one that may not.
+/// `owner` and `stranger` are the API server's refusals, if any, of an authorized and an unauthorized pod.
 fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, stranger: Option<String>) -> CheckResult {
     let policy = policy.to_owned();
     match (owner, stranger, engine) {
@@ -64,7 +64,7 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     }
 }
 
-/// Why the API server would refuse a pod with these labels that mounts the claim; `None` where it would take it.
+/// Why the API server would refuse a pod with these labels that mounts the claim; `None` if it would admit it.
 async fn refusal(
     ctx: &ScenarioContext,
     claim: &PersistentVolumeClaim,
@@ -75,27 +75,31 @@ async fn refusal(
     metadata["labels"][AGENT_LABEL] = "volumes".into();
     let spec = own::idle(ctx.cluster().agent_image(), Some(&claim));
     let pod: Pod = serde_json::from_value(json!({"metadata": metadata, "spec": spec}))
-        .with_context(|| "cannot write a pod that mounts a volume")?;
+        .with_context(|| "cannot build a pod that mounts a volume")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), &namespace);
     match api.create(&PostParams { dry_run: true, ..PostParams::default() }, &pod).await {
         Ok(_) => Ok(None),
-        Err(kube::Error::Api(status)) if (400..500).contains(&status.code) => Ok(Some(said(&kube::Error::Api(status)))),
-        Err(error) => Err(Error::harness(format!("cannot ask whether {claim} may be mounted: {}", said(&error)))),
+        Err(kube::Error::Api(status)) if (400..500).contains(&status.code) => {
+            Ok(Some(error_message(&kube::Error::Api(status))))
+        }
+        Err(error) => {
+            Err(Error::harness(format!("cannot check whether {claim} may be mounted: {}", error_message(&error))))
+        }
     }
 }
 
-/// Whether somebody acts on the policy: engines tell in its status that they have taken it up.
+/// Whether an engine enforces the policy: engines write its status once they have processed it.
 async fn engine(ctx: &ScenarioContext, policy: &Policy) -> Result<Engine, Error> {
     let is_it =
         |object: &&Value| object["kind"] == policy.kind.as_str() && object["metadata"]["name"] == policy.name.as_str();
     let Some(deployed) = ctx.deployed_objects().iter().find(is_it) else {
-        // What would have no effect on this cluster is not deployed there.
+        // Objects that would have no effect on this cluster are not deployed.
         let is_left_out = ctx.rendered_objects().await?.iter().chain(ctx.left_out()).any(|object| is_it(&object));
         return Ok(if is_left_out { Engine::Absent } else { Engine::WithoutPolicy });
     };
     let text = |field: &Value| field.as_str().unwrap_or_default().to_owned();
     let types = TypeMeta { api_version: text(&deployed["apiVersion"]), kind: policy.kind.clone() };
-    let doing = || format!("cannot look at {} {}", policy.kind, policy.name);
+    let doing = || format!("cannot read {} {}", policy.kind, policy.name);
     let gvk = GroupVersionKind::try_from(&types).with_context(doing)?;
     let kinds = ctx.access().kinds().await.with_context(doing)?;
     let Some((resource, _)) = kinds.resolve_gvk(&gvk) else { return Ok(Engine::Absent) };
@@ -105,9 +109,10 @@ async fn engine(ctx: &ScenarioContext, policy: &Policy) -> Result<Engine, Error>
         None => Api::all_with(client, &resource),
     };
     let found = api.get_opt(&policy.name).await.with_context(doing)?;
-    let is_told = |object: &DynamicObject| object.data["status"].as_object().is_some_and(|status| !status.is_empty());
+    let has_status =
+        |object: &DynamicObject| object.data["status"].as_object().is_some_and(|status| !status.is_empty());
     Ok(match found {
-        Some(object) if is_told(&object) => Engine::Works,
+        Some(object) if has_status(&object) => Engine::Works,
         Some(_) => Engine::Absent,
         None => Engine::WithoutPolicy,
     })

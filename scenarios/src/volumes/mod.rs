@@ -1,9 +1,9 @@
-//! `volumes.promises`: volumes do what is promised of them, whoever provides them: pods on several nodes share them, their data outlives
-//! their claims, and a policy keeps the pods of others away.
+//! `volumes.promises`: volumes behave as promised, with any provisioner: pods on several nodes share them, their data
+//! outlives their claims, and a policy keeps unauthorized pods out.
 //!
-//! The system's own volumes are only looked at. What is tried is tried on claims of the run's own, of the same class and access modes.
+//! The system's volumes are only inspected. Tests use the run's own claims, with the same class and access modes.
 //!
-//! - `own`: claims and pods of the run's own
+//! - `own`: the run's test claims and pods
 //! - `shared`, `retained`, `closed`: the three promises
 
 mod closed;
@@ -32,7 +32,7 @@ impl Scenario for VolumesPromises {
     fn info(&self) -> Info {
         Info {
             name: "volumes.promises",
-            summary: "volumes are shared by nodes, outlive their claims and are closed to pods of others, where that is promised",
+            summary: "volumes are shared by nodes, outlive their claims and are closed to unauthorized pods, if promised",
             needs: &[Capability::MakeVolumes],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),
@@ -41,7 +41,7 @@ impl Scenario for VolumesPromises {
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
         match deployment.volumes().next() {
-            None => Err("the contract promises nothing of volumes".to_owned()),
+            None => Err("the contract has no promises about volumes".to_owned()),
             Some(_) => Ok(()),
         }
     }
@@ -107,7 +107,7 @@ async fn claims(ctx: &ScenarioContext, promised: &VolumePromise) -> Result<Vec<P
     Ok(found.items.into_iter().filter(is_meant).collect())
 }
 
-/// The names for which there is no claim. Of those nothing would be seen.
+/// A difference for each pattern that matches no claim, and so would otherwise go unchecked.
 fn missing(patterns: &[&str], claims: &[PersistentVolumeClaim]) -> Vec<PropertyDifference> {
     let is_there = |name: &&&str| claims.iter().any(|claim| pattern::matches(name, &claim.name_any()));
     let missing = patterns.iter().filter(|name| !is_there(name));
@@ -118,7 +118,7 @@ fn difference(property: String, expected: &str, found: &str) -> PropertyDifferen
     PropertyDifference { property, expected: expected.to_owned(), found: found.to_owned() }
 }
 
-/// The result where something is not as promised that needs no try.
+/// The broken result for differences that were found by inspection alone.
 fn differing(check: &Check, differences: Vec<PropertyDifference>) -> CheckResult {
     let properties = differences.iter().map(|difference| difference.property.clone()).collect();
     check.broken(Finding::Conformance { properties, differences })

@@ -1,4 +1,4 @@
-//! Claims and pods of the run's own, in a namespace of theirs that is removed with them.
+//! The run's test claims and pods, in a dedicated namespace that is deleted with them.
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -14,21 +14,21 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Where pods have the volume.
+/// Mount path of the volume.
 const MOUNT: &str = "/volume";
 
 const CONTAINER: &str = "agent";
 
-/// What most provisioners can make, or round up.
+/// A size that most provisioners support or round up.
 const SIZE: &str = "1Gi";
 
-/// Disks of a cloud take their time.
+/// Cloud disks are slow to provision.
 const RUNS_WITHIN: Duration = Duration::from_secs(90);
 
 const GONE_WITHIN: Duration = Duration::from_secs(90);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
-/// What is made to try volumes.
+/// The claims and pods that are created to test volumes.
 pub struct OwnVolumes<'a> {
     pub ctx: &'a ScenarioContext,
     pub namespace: String,
@@ -41,7 +41,7 @@ impl<'a> OwnVolumes<'a> {
         Ok(Self { ctx, namespace })
     }
 
-    /// Makes a claim of the class and with the access modes of another one. With `volume` it is for that one.
+    /// Creates a claim with the class and access modes of `like`, for `volume` if given.
     pub async fn claim(&self, name: &str, like: &PersistentVolumeClaim, volume: Option<&str>) -> Result<(), Error> {
         let modes = like.spec.as_ref().and_then(|spec| spec.access_modes.clone()).unwrap_or_default();
         let mut spec = json!({"accessModes": modes, "resources": {"requests": {"storage": SIZE}}});
@@ -53,7 +53,7 @@ impl<'a> OwnVolumes<'a> {
         self.apply("PersistentVolumeClaim", name, spec).await
     }
 
-    /// Starts a pod that only stays, with the claim's volume and on the node that are named.
+    /// Starts an idle pod, optionally with a claim's volume and on a given node.
     pub async fn pod(&self, name: &str, claim: Option<&str>, node: Option<&str>) -> Result<(), Error> {
         let mut spec = idle(self.ctx.cluster().agent_image(), claim);
         if let Some(node) = node {
@@ -62,7 +62,8 @@ impl<'a> OwnVolumes<'a> {
         self.apply("Pod", name, spec).await
     }
 
-    /// Starts a pod on a node that notes under `lost` what its disk loses in a power cut. A container that starts anew has the note.
+    /// Starts a pod on a node that records in the note `lost` what its disk loses in a power cut. The note exists once
+    /// the container has restarted.
     pub async fn unsynced(&self, name: &str, claim: &str, node: &str) -> Result<(), Error> {
         let mut spec = idle(self.ctx.cluster().agent_image(), Some(claim));
         spec["containers"][0]["args"] = json!(["unsynced", MOUNT]);
@@ -77,12 +78,12 @@ impl<'a> OwnVolumes<'a> {
         apply::apply(self.ctx.access(), &self.ctx.run, vec![object]).await.map(drop)
     }
 
-    /// Waits until a pod runs; what keeps it from that.
+    /// Waits until a pod runs. The error says why it does not.
     pub async fn runs(&self, pod: &str) -> Result<(), String> {
         let is_running = |snapshot: &Snapshot| match self.find(snapshot, pod) {
             Some(pod) if ready::is_ready(&pod) => Ok(()),
-            Some(pod) => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has ended".to_owned())),
-            None => Err("it is not there".to_owned()),
+            Some(pod) => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
+            None => Err("it does not exist".to_owned()),
         };
         let what = format!("{pod} to run");
         let waited = self.ctx.view().until(&what, RUNS_WITHIN, self.ctx.progress(), is_running).await;
@@ -94,7 +95,7 @@ impl<'a> OwnVolumes<'a> {
         snapshot.pods.iter().find(is_it).cloned()
     }
 
-    /// Leaves a text in the volume of a pod.
+    /// Writes a note to a pod's volume.
     pub async fn write(&self, pod: &str, note: &str, text: &str) -> Result<(), Error> {
         let command = ["/gauntlet", "agent", "dataset", "write-note", MOUNT, note, text];
         let output = exec::exec(self.ctx.access(), self.place(pod), &command, ANSWERS_WITHIN).await?;
@@ -104,7 +105,7 @@ impl<'a> OwnVolumes<'a> {
         Err(Error::harness(format!("{pod} cannot write to its volume: {}", output.stderr.trim())))
     }
 
-    /// The text that somebody has left there; `None` where a pod cannot read any.
+    /// Reads a note from a pod's volume; `None` if the pod cannot read it.
     pub async fn read(&self, pod: &str, note: &str) -> Result<Option<String>, Error> {
         let command = ["/gauntlet", "agent", "dataset", "read-note", MOUNT, note];
         let output = exec::ask(self.ctx.access(), self.place(pod), &command, ANSWERS_WITHIN).await?;
@@ -115,7 +116,7 @@ impl<'a> OwnVolumes<'a> {
         ContainerRef { namespace: &self.namespace, pod, container: CONTAINER }
     }
 
-    /// Ends a pod if it is there, and waits until it has left its volume.
+    /// Deletes a pod if it exists, and waits until it has released its volume.
     pub async fn end(&self, pod: &str) -> Result<(), Error> {
         let api: Api<Pod> = Api::namespaced(self.ctx.access().client.clone(), &self.namespace);
         match api.delete(pod, &DeleteParams::default()).await {
@@ -124,7 +125,7 @@ impl<'a> OwnVolumes<'a> {
         }
         let is_gone = |snapshot: &Snapshot| match self.find(snapshot, pod) {
             None => Ok(()),
-            Some(_) => Err("it is still there".to_owned()),
+            Some(_) => Err("it still exists".to_owned()),
         };
         self.ctx.view().until(&format!("{pod} to be gone"), GONE_WITHIN, self.ctx.progress(), is_gone).await
     }
@@ -133,7 +134,7 @@ impl<'a> OwnVolumes<'a> {
         volumes::delete_claim(self.ctx.access(), &self.namespace, claim).await
     }
 
-    /// The name of the volume that a claim has.
+    /// The name of the volume that a claim is bound to.
     pub async fn volume_of(&self, claim: &str) -> Result<String, Error> {
         let api: Api<PersistentVolumeClaim> = Api::namespaced(self.ctx.access().client.clone(), &self.namespace);
         let found = api.get(claim).await.with_context(|| format!("cannot get the claim {claim}"))?;
@@ -141,13 +142,13 @@ impl<'a> OwnVolumes<'a> {
         volume.ok_or_else(|| Error::harness(format!("a pod runs with the claim {claim}, which names no volume")))
     }
 
-    /// A volume, whosever it is; `None` where there is none of that name.
+    /// Gets any PersistentVolume by name; `None` if it does not exist.
     pub async fn volume(&self, name: &str) -> Result<Option<PersistentVolume>, Error> {
         let api: Api<PersistentVolume> = Api::all(self.ctx.access().client.clone());
         api.get_opt(name).await.with_context(|| format!("cannot get the volume {name}"))
     }
 
-    /// Changes a volume that was made for a claim of ours. One that is gone is left alone.
+    /// Patches the volume of a test claim. A deleted volume is ignored.
     pub async fn change_volume(&self, name: &str, change: &Value) -> Result<(), Error> {
         let api: Api<PersistentVolume> = Api::all(self.ctx.access().client.clone());
         match api.patch(name, &PatchParams::default(), &Patch::Merge(change)).await {
@@ -156,24 +157,24 @@ impl<'a> OwnVolumes<'a> {
         }
     }
 
-    /// Removes everything that was made.
+    /// Deletes everything that was created.
     ///
     /// # Errors
-    /// What is left.
+    /// Objects remain.
     pub async fn remove(&self) -> Result<(), Error> {
         apply::delete(self.ctx.access(), &[namespaces::object(&self.namespace)]).await?;
         let left = |snapshot: &Snapshot| {
-            let ours = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);
-            match snapshot.pods.iter().filter(ours).count() {
+            let in_namespace = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);
+            match snapshot.pods.iter().filter(in_namespace).count() {
                 0 => Ok(()),
-                left => Err(format!("{left} are still there")),
+                left => Err(format!("{left} remain")),
             }
         };
-        self.ctx.view().until("pods of ours to be gone", GONE_WITHIN, self.ctx.progress(), left).await
+        self.ctx.view().until("Gauntlet's pods to be deleted", GONE_WITHIN, self.ctx.progress(), left).await
     }
 }
 
-/// `spec` of a pod of ours that only stays.
+/// The `spec` of an idle harness pod.
 pub fn idle(image: &str, claim: Option<&str>) -> Value {
     let mut container = agent_pod::container(CONTAINER, image);
     container["args"] = json!(["idle", "--seconds=1200"]);

@@ -1,4 +1,4 @@
-//! The data of a volume stays when its claim is deleted: another claim gets the volume and finds it there.
+//! Checks that a volume's data survives the deletion of its claim: a new claim binds the volume and reads the data.
 
 use super::own::OwnVolumes;
 use super::{class, difference, differing, one_of_each_class};
@@ -14,12 +14,12 @@ const RETAIN: &str = "Retain";
 
 const RELEASED_WITHIN: Duration = Duration::from_secs(60);
 
-/// The data has to go, too.
+/// Includes the time to delete the data.
 const DELETED_WITHIN: Duration = Duration::from_secs(120);
 
 const NOTE: &str = "gauntlet";
 
-/// `number` tells what is made for this promise from what is made for others.
+/// `number` keeps the names of this promise's test objects unique.
 pub async fn judge(
     own: &OwnVolumes<'_>,
     check: &Check,
@@ -41,15 +41,15 @@ pub async fn judge(
         own.pod(&claim, Some(&claim), None).await?;
         let started = own.runs(&claim).await;
         if let Err(why) = started {
-            // It may have its volume all the same.
+            // The claim may be bound anyway.
             if let Ok(volume) = own.volume_of(&claim).await {
-                give_back(own, &claim, &volume).await?;
+                reclaim(own, &claim, &volume).await?;
             }
             return Ok(check.unknown(Finding::message(why)));
         }
         let volume = own.volume_of(&claim).await?;
         let outlived = outlive(own, check, like, &claim, &volume).await;
-        give_back(own, &claim, &volume).await?;
+        reclaim(own, &claim, &volume).await?;
         if let Some(result) = outlived? {
             return Ok(result);
         }
@@ -63,7 +63,7 @@ fn other_policy(of: &str, volume: &PersistentVolume) -> Option<PropertyDifferenc
     (policy != RETAIN).then(|| difference(format!("persistentVolumeReclaimPolicy of the {of}"), RETAIN, policy))
 }
 
-/// Deletes the claim, and looks for the data with another one. The result where it is not there, or cannot be told.
+/// Deletes the claim and reads the data through a new one. Returns a result only if the check is broken or unknown.
 async fn outlive(
     own: &OwnVolumes<'_>,
     check: &Check,
@@ -71,7 +71,7 @@ async fn outlive(
     claim: &str,
     volume: &str,
 ) -> Result<Option<CheckResult>, Error> {
-    // Whoever cleans up after this run finds it by its label.
+    // Cleanup finds the volume by this label.
     own.change_volume(volume, &json!({"metadata": {"labels": {RUN_LABEL: own.ctx.run}}})).await?;
     let of = format!("class {}", class(like).unwrap_or_default());
     if let Some(difference) = own.volume(volume).await?.and_then(|volume| other_policy(&of, &volume)) {
@@ -86,15 +86,15 @@ async fn outlive(
         Ok(false) => return Ok(Some(check.broken(Finding::Volume { state: VolumeState::Deleted }))),
         Err(late) => return Ok(Some(check.unknown(late.finding(None)))),
     }
-    let heir = heir(claim);
-    own.claim(&heir, like, Some(volume)).await?;
-    let reference = json!({"namespace": own.namespace, "name": heir, "uid": null, "resourceVersion": null});
+    let successor = successor(claim);
+    own.claim(&successor, like, Some(volume)).await?;
+    let reference = json!({"namespace": own.namespace, "name": successor, "uid": null, "resourceVersion": null});
     own.change_volume(volume, &json!({"spec": {"claimRef": reference}})).await?;
-    own.pod(&heir, Some(&heir), None).await?;
-    if let Err(why) = own.runs(&heir).await {
+    own.pod(&successor, Some(&successor), None).await?;
+    if let Err(why) = own.runs(&successor).await {
         return Ok(Some(check.unknown(Finding::message(why))));
     }
-    Ok(match own.read(&heir, NOTE).await? {
+    Ok(match own.read(&successor, NOTE).await? {
         Some(text) if text == claim => None,
         read => {
             Some(check.broken(Finding::Volume { state: VolumeState::DataLost { written: claim.to_owned(), read } }))
@@ -103,11 +103,11 @@ async fn outlive(
 }
 
 /// The claim that gets the volume of a deleted one.
-fn heir(claim: &str) -> String {
+fn successor(claim: &str) -> String {
     format!("{claim}-heir")
 }
 
-/// Whether a volume is there without its claim; `false` where it is gone.
+/// `Ok(true)` once the volume is `Released`; `Ok(false)` if it was deleted.
 async fn released(own: &OwnVolumes<'_>, volume: &str) -> Result<bool, String> {
     let volume = own.volume(volume).await.map_err(|error| error.message)?;
     let Some(volume) = volume else { return Ok(false) };
@@ -115,16 +115,16 @@ async fn released(own: &OwnVolumes<'_>, volume: &str) -> Result<bool, String> {
     if phase == "Released" { Ok(true) } else { Err(format!("it is {phase}")) }
 }
 
-/// Lets whoever made the volume delete it with its data.
-async fn give_back(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), Error> {
+/// Sets the reclaim policy to `Delete` and deletes the claims, so that the provisioner deletes the volume and its data.
+async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), Error> {
     own.change_volume(volume, &json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}})).await?;
-    for name in [claim.to_owned(), heir(claim)] {
+    for name in [claim.to_owned(), successor(claim)] {
         own.end(&name).await?;
         own.delete_claim(&name).await?;
     }
     let look = async || match own.volume(volume).await {
         Ok(None) => Ok(()),
-        Ok(Some(_)) => Err("it is still there".to_owned()),
+        Ok(Some(_)) => Err("it still exists".to_owned()),
         Err(error) => Err(error.message),
     };
     if own.ctx.poll_until("the volume to be deleted", DELETED_WITHIN, look).await.is_err() {
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_volume_that_goes_with_its_claim_is_not_retained() {
+    fn only_the_retain_policy_counts_as_retained() {
         for (policy, found) in [("Retain", None), ("Delete", Some("Delete")), ("Recycle", Some("Recycle"))] {
             let volume = json!({"spec": {"persistentVolumeReclaimPolicy": policy}});
             let difference = other_policy("volume of db", &serde_json::from_value(volume).unwrap());

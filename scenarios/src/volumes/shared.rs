@@ -10,19 +10,19 @@ use std::time::Duration;
 
 const MODE: &str = "ReadWriteMany";
 
-/// File systems of a network remember for a while which files there are not.
+/// Network file systems cache negative lookups for a while.
 const SEEN_WITHIN: Duration = Duration::from_secs(60);
 
-/// What came of a class.
+/// The result of testing one storage class.
 enum Tried {
     Shared,
-    /// Why not.
-    Apart(String),
-    /// What kept it from being tried.
+    /// The volume is not shared, with the reason.
+    NotShared(String),
+    /// The test could not run, with the reason.
     Untried(String),
 }
 
-/// `number` tells what is made for this promise from what is made for others.
+/// `number` keeps the names of this promise's test objects unique.
 pub async fn judge(
     own: &OwnVolumes<'_>,
     check: &Check,
@@ -39,14 +39,14 @@ pub async fn judge(
     for (class, like) in one_of_each_class(claims).into_iter().enumerate() {
         match share(own, like, &format!("shared-{number}-{class}"), [first, second]).await? {
             Tried::Shared => {}
-            Tried::Apart(why) => return Ok(check.broken(Finding::message(why))),
+            Tried::NotShared(why) => return Ok(check.broken(Finding::message(why))),
             Tried::Untried(why) => return Ok(check.unknown(Finding::message(why))),
         }
     }
     Ok(check.held(Finding::AsExpected))
 }
 
-/// Claims that do not even ask for it.
+/// A difference for each claim that does not request `ReadWriteMany`.
 fn other_modes(claims: &[PersistentVolumeClaim]) -> Vec<PropertyDifference> {
     let others = claims.iter().filter_map(|claim| {
         let modes = claim.spec.as_ref().and_then(|spec| spec.access_modes.clone()).unwrap_or_default();
@@ -74,11 +74,11 @@ async fn share(
     }
     own.claim(claim, like, None).await?;
     let pods = [format!("{claim}-1"), format!("{claim}-2")];
-    // One after the other: the volume of a single node is then that of the first.
+    // Sequentially, so that a single-node volume binds to the first pod's node.
     for (pod, node) in pods.iter().zip(nodes) {
         own.pod(pod, Some(claim), Some(node)).await?;
         if let Err(why) = own.runs(pod).await {
-            return Ok(Tried::Apart(why));
+            return Ok(Tried::NotShared(why));
         }
     }
     let [one, other] = &pods;
@@ -95,7 +95,7 @@ async fn share(
         };
         match own.ctx.poll_until(&what, SEEN_WITHIN, look).await {
             Ok(read) => read?,
-            Err(late) => return Ok(Tried::Apart(late.to_string())),
+            Err(late) => return Ok(Tried::NotShared(late.to_string())),
         }
     }
     Ok(Tried::Shared)

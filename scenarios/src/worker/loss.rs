@@ -1,5 +1,5 @@
-//! `worker.loss`: the processes that do the jobs of clients are killed while they work, several times. No job may be lost, and
-//! none may end twice or run again without need.
+//! `worker.loss`: the workers that process clients' jobs are killed under load, several times. No job may be lost,
+//! finish twice or be rerun needlessly.
 
 use crate::workload::{Load, checks, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -15,10 +15,10 @@ use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// A job is short, and is cut off only where the loss comes in the middle of it.
+/// Number of kills. Jobs are short, so a single kill may not interrupt one.
 const LOSSES: usize = 3;
 
-/// Successes of every client of jobs that show that work goes on.
+/// Successful operations per job client that show that processing has resumed.
 const AT_WORK: u64 = 50;
 
 pub struct WorkerLoss;
@@ -31,7 +31,7 @@ impl Scenario for WorkerLoss {
     fn info(&self) -> Info {
         Info {
             name: "worker.loss",
-            summary: "workers are lost while they work: every job that was accepted ends once, and runs once but for losses",
+            summary: "workers are killed under load: every accepted job finishes once, and is rerun only after a kill",
             needs: &[HoldContainer::NEEDS],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),
@@ -39,7 +39,9 @@ impl Scenario for WorkerLoss {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        subject(deployment).map(drop).ok_or_else(|| "the contract names no workers that do jobs of clients".to_owned())
+        subject(deployment)
+            .map(drop)
+            .ok_or_else(|| "the contract names no workers that process clients' jobs".to_owned())
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -66,7 +68,7 @@ impl Scenario for WorkerLoss {
             fleet.await_service_of(|client| client == pipeline.name.value, AT_WORK, within).await?;
         }
         let histories = fleet.finish().await?;
-        // A loss without proof of its effect may have cut off runs all the same.
+        // A kill without proof of its effect may still have interrupted jobs.
         let faults = faults.into_iter().collect::<Option<Vec<TimeWindow>>>();
         checks::jobs(ctx, &histories, &pipeline.name.value, faults, promise);
         Ok(())

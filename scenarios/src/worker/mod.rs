@@ -1,4 +1,4 @@
-//! Workloads that do the work which clients hand in.
+//! Scenarios for workloads that process the jobs that clients submit.
 
 mod loss;
 

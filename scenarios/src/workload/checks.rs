@@ -35,7 +35,7 @@ pub fn acknowledged_data(ctx: &ScenarioContext, histories: &Histories, allowance
     }
 }
 
-/// Checks everything that one client wrote, under the promise of what it used or else this one.
+/// Checks everything that one client wrote, under its store's promise or else `promise`.
 pub fn acknowledged_to(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -66,7 +66,8 @@ pub fn acknowledged_to(
     }
 }
 
-/// Checks what a client wrote to a store that was without power: what was acknowledged in `excused` times need not have been on a disk.
+/// Checks a client's writes after a power loss. Writes acknowledged in the `excused` windows need not have reached the
+/// disk.
 pub fn synced_data(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -85,14 +86,14 @@ pub fn synced_data(
             let (check, stream) = (check(names::MESSAGES_INTACT), histories.stream.clone());
             CheckInput::Messages(Messages { check, client: name, stream, excused })
         }
-        // They acknowledge nothing before.
+        // These acknowledge nothing before it is synced.
         _ => return acknowledged_to(ctx, histories, client, allowance, promise),
     };
     histories.check(ctx, input);
 }
 
-/// Checks that every job that was accepted has ended once, and was not run again without need: where it is known when `faults` may have
-/// cut off runs, other repeated runs count, too. The promise is that of the objective, where there is one.
+/// Checks that every accepted job finished once and was not rerun needlessly: if the `faults` windows are known, reruns
+/// that they do not explain count too. Uses the objective's promise, if there is one.
 pub fn jobs(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -124,8 +125,8 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
     are_done
 }
 
-/// Checks that jobs were accepted and done as promised while nothing was wrong. Elsewhere any end will do, so that a system which refuses
-/// every job would lose none.
+/// Checks that jobs were accepted and completed as promised without a fault. Other checks accept any final state, so a
+/// system that refuses every job would pass them.
 pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.of(&pipeline.name.value) else { continue };
@@ -140,14 +141,14 @@ pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
     }
 }
 
-/// Checks that every row or key is there whose insertion a database has confirmed, whatever happened to it.
+/// Checks that every row or key that a database acknowledged still exists, whatever the fault.
 pub fn committed_rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
     let allowance = Allowance { plain_percent: 0.0, replicated: 0 };
     let promise = store.durability().map_or(promise, |promise| promise.as_str());
     rows(ctx, histories, store, allowance, promise);
 }
 
-/// The same where some of them may be lost.
+/// Like `committed_rows`, but `allowance` permits some loss.
 pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowance: Allowance, promise: &str) {
     let name = &store.name.value;
     let check = ctx.check("writes", promise).about(Subject::client(name));
@@ -159,15 +160,16 @@ pub fn rows(ctx: &ScenarioContext, histories: &Histories, store: &Store, allowan
     }
 }
 
-/// Checks that clients of a PostgreSQL saw transactions as a whole and, unless a lost primary `may_lose` some, all that was acknowledged
-/// before.
+/// Checks that PostgreSQL clients saw transactions atomically, and saw all earlier acknowledged ones unless a lost
+/// primary `may_lose` some.
 pub fn transactions(ctx: &ScenarioContext, histories: &Histories, store: &Store, check: Check, may_lose: bool) {
     let client = store.name.value.clone();
     let check = check.about(Subject::client(&client));
     histories.check(ctx, CheckInput::Transactions(Transactions { check, client, may_lose }));
 }
 
-/// The same of every PostgreSQL where the control was not clean: what clients see without a fault, no fault excuses.
+/// Checks the transactions of every PostgreSQL store after a control that was not clean: no fault excuses those
+/// anomalies.
 pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) {
     for client in Client::of_load(ctx.deployment(), &ctx.endpoints, histories.load) {
         let Client::Postgres(store) = client else { continue };
@@ -177,7 +179,7 @@ pub fn transactions_without_fault(ctx: &ScenarioContext, histories: &Histories) 
     }
 }
 
-/// Checks that every write that an etcd has acknowledged was read in its revision, whichever member was asked.
+/// Checks that every write that etcd acknowledged was read at its revision, from any member.
 pub fn revisions(ctx: &ScenarioContext, histories: &Histories, store: &Store, promise: &str) {
     let (name, promise) = (&store.name.value, store.durability().map_or(promise, |promise| promise.as_str()));
     let check = ctx.check(names::REVISIONS_KEPT, promise).about(Subject::client(name));
@@ -207,7 +209,8 @@ pub fn messages(ctx: &ScenarioContext, histories: &Histories, client: &str, prom
     histories.check(ctx, CheckInput::Messages(Messages { check, client, stream, excused: vec![] }));
 }
 
-/// Checks that a fleet's durable consumer went on where it was. What was confirmed in `excused` times may have been undone.
+/// Checks that a fleet's durable consumer resumed at its position. Acknowledgements in the `excused` windows may have
+/// been lost.
 pub fn consumer(ctx: &ScenarioContext, histories: &Histories, store: &str, excused: &[TimeWindow], promise: &str) {
     let input = Consumer {
         check: ctx.check(names::CONSUMER_RESUMES, promise).about(Subject::client(store)),
@@ -225,14 +228,14 @@ pub fn refusals(ctx: &ScenarioContext, histories: &Histories, client: &str, chec
     histories.check(ctx, CheckInput::Refusals(Refusals { check, client, stream, window }));
 }
 
-/// A time in which a client had to be served.
+/// A window in which a client had to be served.
 pub struct Served<'a> {
     pub client: &'a str,
     /// The groups of operations that count, or all operations.
     pub groups: Option<Vec<OperationGroup>>,
     pub window: TimeWindow,
     pub limit: Duration,
-    /// The metric that the longest time without success is.
+    /// The metric that records the longest unavailability.
     pub metric: Option<&'a str>,
 }
 
@@ -250,10 +253,10 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
     histories.check(ctx, CheckInput::Unavailability(input));
 }
 
-/// The shortest time without an answer that counts against a Service where the contract says nothing: scenarios allow it, or more.
+/// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
-/// The control: whether the same clients without any fault saw nothing that a fault could be blamed for.
+/// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
     let clients = Client::of_load(ctx.deployment(), &ctx.endpoints, histories.load);
     if clients.is_empty() {
@@ -268,7 +271,8 @@ pub fn control(ctx: &ScenarioContext, histories: &Histories) -> Control {
     histories.check(ctx, CheckInput::Control(input)).control.unwrap_or_default()
 }
 
-/// Half of the shortest time without an answer that will count against a Service: shorter pauses of a busy machine decide nothing.
+/// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
+/// pauses do not count.
 fn pause(ctx: &ScenarioContext) -> Duration {
     let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.deployment().serving(endpoint));
     let promised = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
@@ -288,24 +292,26 @@ fn load_client(client: Client<'_>) -> LoadClient {
     LoadClient { name: client.name().to_owned(), uses, has_replicas }
 }
 
-/// The last requests to a Service say whether it answers: programs without a readiness probe may still start while the first are made.
+/// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
+/// starting during the first.
 const LAST: usize = 50;
 
-/// Whether a Service that answers did not at first: without a readiness probe its pods count as ready before they listen.
+/// Whether a responding Service failed at first: without a readiness probe, its pods are ready before they listen.
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.of(SERVICES) else { return false };
     let first = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_of(endpoint)(attempt));
-    // A request that was sent before may be answered once the program listens.
+    // An early request may be answered late, once the program listens.
     let is_late =
         |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
     answering.iter().filter_map(first).any(|attempt| !attempt.is_ok() || is_late(attempt))
 }
 
-/// How many requests may fail without any fault. More is no noise: where a Service also sends to pods that do not listen, it is half.
+/// Share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do not
+/// listen fails half.
 const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
 
-/// Checks that each Service has answered without a fault, and returns those that have. Of one that only the contract has, nothing is
-/// known: the mistake may be the contract's.
+/// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
+/// contract is unknown: the contract may be wrong.
 pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endpoint> {
     let is_there = |name: &str| {
         let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
@@ -323,7 +329,7 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
     stayed.filter(|endpoint| answers(ctx, history, endpoint)).cloned().collect()
 }
 
-/// Whether this is a pod that was deleted meanwhile, by an autoscaler or a rollout.
+/// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
 fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     let Some(address) = endpoint.address.as_ref().filter(|_| !endpoint.is_outside()) else { return false };
     let mut staying = snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
@@ -331,7 +337,7 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 }
 
 fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> bool {
-    // What a contract wants to be asked for, it promises.
+    // An objective's promise applies if the objective names a URL.
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::ANSWERS.id, |it| it.as_str());
     let check = ctx.check(names::SERVICE_ANSWERS, promise).when(Situation::NoFault);
@@ -342,7 +348,7 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
         return false;
     }
     let is_of_it = is_of(endpoint);
-    // The client may go on: requests that are under way have neither succeeded nor failed.
+    // The client may still be running: requests in flight have neither succeeded nor failed.
     let ended = || history.attempts.iter().rev().filter(|attempt| attempt.completed.is_some());
     let attempts = || ended().filter(|attempt| is_of_it(attempt)).take(LAST);
     let (all, failed) = (attempts().count() as u64, attempts().filter(|attempt| !attempt.is_ok()).count() as u64);
@@ -362,16 +368,17 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
     answers
 }
 
-/// Fewer requests have no pace.
+/// Minimum number of requests to compute a request rate.
 const FEWEST: usize = 10;
 
-/// How many times longer than it was told to a client may wait between two requests. What it sees then is how busy the machine is.
+/// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
+/// load.
 const SLOWER_AT_MOST: f64 = 2.0;
 
-/// Answers that come later than this, or not at all, a busy machine may have kept waiting. It refuses nobody.
+/// A busy machine can explain responses later than this, and timeouts, but not refused connections.
 const LATE_US: u64 = 1_000_000;
 
-/// Why nothing can be said of requests that failed: all of them waited for a machine that was too busy.
+/// An inconclusive finding if all failed requests were only delayed by a busy machine.
 pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding> {
     let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
     let mut failed = attempts.iter().filter(|attempt| !attempt.is_ok()).peekable();
@@ -380,24 +387,24 @@ pub fn why_late(attempts: Vec<&Attempt>, endpoint: &Endpoint) -> Option<Finding>
     slowness(attempts.iter().map(|attempt| attempt.invoked.mono_us), endpoint).filter(|_| all_waited)
 }
 
-/// Why requests that failed say nothing of who was asked: the client had too little of a processor, and so had the others.
+/// An inconclusive finding if the client fell behind its request rate: it was starved of CPU, and so were the servers.
 fn slowness(begun_us: impl Iterator<Item = u64>, endpoint: &Endpoint) -> Option<Finding> {
     let times: Vec<u64> = begun_us.collect();
     let (first, last) = (times.iter().min()?, times.iter().max()?);
-    // Two workers share the requests. Where nobody answers, too many are under way for a faster pace than the usual one.
+    // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
     let usual = Load::SERVICES.pause_ms as f64 / 2.0;
-    let told = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
+    let configured = endpoint.requests_per_second.map_or(usual, |rate| (1000.0 / f64::from(rate)).max(usual));
     let ms = (last - first) as f64 / 1000.0 / (times.len().max(2) - 1) as f64;
     let us = |ms: f64| (ms * 1000.0) as u64;
-    let reason = NotObserved::BusyMachine { every_us: us(ms), told_us: us(told) };
-    (times.len() >= FEWEST && ms > told * SLOWER_AT_MOST).then(|| Finding::not_observed(reason))
+    let reason = NotObserved::BusyMachine { every_us: us(ms), intended_us: us(configured) };
+    (times.len() >= FEWEST && ms > configured * SLOWER_AT_MOST).then(|| Finding::not_observed(reason))
 }
 
-/// How many requests may fail while pods of several are asked to leave, where the contract says nothing. Nobody has to notice that:
-/// pods are there to answer until no client is sent to them any more. One request of a short time is not yet a percent.
+/// Default share of requests that may fail during a planned disruption of a Service with several pods. Pods should
+/// serve until no client is routed to them. A single failure in a short window does not count as a percent.
 const FAILED_PERCENT: f64 = 1.0;
 
-/// The same of connections and of clients of stores, which try again: stores end at once when they are asked to.
+/// Like `FAILED_PERCENT`, for stores: their clients retry, and stores exit immediately on SIGTERM.
 const REFUSED_PERCENT: f64 = 10.0;
 
 fn may_fail(stores: &BTreeSet<(String, String)>, endpoint: &Endpoint) -> f64 {
@@ -405,8 +412,8 @@ fn may_fail(stores: &BTreeSet<(String, String)>, endpoint: &Endpoint) -> f64 {
     if is_store { REFUSED_PERCENT } else { FAILED_PERCENT }
 }
 
-/// Checks that each Service with several pods, and each that the contract has an objective for, was never without an answer for
-/// longer than allowed in that time, by `limit` where the contract says nothing. [How its requests fared](requests_served) is checked, too.
+/// Checks the longest unavailability in `window` of each Service that has several pods or an objective; `limit` is the
+/// default limit. Also checks [failures and latency](requests_served).
 pub fn services_served(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -427,7 +434,7 @@ pub fn services_served(
             ctx.record(check(names::UNAVAILABILITY).unknown(slowness));
             continue;
         }
-        // A contract that has a limit for clients says itself how much is too much.
+        // An unavailability limit in the contract replaces this check.
         if endpoint.replicas > 1
             && situation.is_planned()
             && objective.is_none_or(|it| it.unavailable_at_most.is_none())
@@ -473,7 +480,7 @@ fn requests_served(
     }
 }
 
-/// Why nothing can be said of requests that failed in this time, where the machine was too busy.
+/// An inconclusive finding if a busy machine explains the failed requests in `window`.
 fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
     let is_its = is_of(endpoint);
     let in_time =
@@ -482,8 +489,8 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
     why_late(attempts, endpoint)
 }
 
-/// Checks that pods which are replaced as planned leave others that are ready, however soon they come back: real programs start more
-/// slowly than what stands in for them.
+/// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
+/// than their stand-ins.
 fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
     ctx.record(match ctx.longest_without_pods(endpoint, window) {
         Some(0) => check.held(Finding::AsExpected),
@@ -506,7 +513,7 @@ fn measure_failures(ctx: &ScenarioContext, histories: &Histories, endpoint: &End
     ctx.measure(Metric { subject: Some(Subject::client(&endpoint.name)), ..metric });
 }
 
-/// Measures how long requests took: half of them, 95 of 100 and, where no check does, 99 of 100.
+/// Measures p50 and p95 latency, and p99 unless a check reports it.
 fn measure_latency(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -524,8 +531,8 @@ fn measure_latency(
     }
 }
 
-/// Measures how often the one WebSocket or stream of events that a client keeps broke off and was opened again at once. No request fails
-/// for that, and yet the client misses what was sent meanwhile.
+/// Measures how often a client's WebSocket or event stream broke and was reopened at once. No request fails then, but
+/// the client misses what was sent in between.
 fn measure_reopened(ctx: &ScenarioContext, histories: &Histories, endpoint: &Endpoint, window: TimeWindow) {
     let is_its = is_of(endpoint);
     let attempts = histories.of(SERVICES).into_iter().flat_map(|history| &history.attempts);
@@ -552,7 +559,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_client_that_falls_behind_tells_how_busy_the_machine_is() {
+    fn lagging_client_indicates_a_busy_machine() {
         let asked = |rate: u32| Endpoint { requests_per_second: Some(rate), ..Endpoint::default() };
         let (usual, rare, often) = (Endpoint::default(), asked(5), asked(100));
         for (endpoint, every_ms, requests, is_slow) in [

@@ -1,4 +1,4 @@
-//! What clients there are, from the contract alone.
+//! The load clients of a deployment, derived from the contract alone.
 
 use gauntlet_cluster::ownership;
 use gauntlet_core::Seed;
@@ -9,21 +9,21 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use std::collections::BTreeMap;
 
-/// One client: what it uses.
+/// A load client, identified by its target.
 #[derive(Debug, Clone, Copy)]
 pub enum Client<'a> {
     Redis(&'a Store),
     Postgres(&'a Store),
     Etcd(&'a Store),
     Nats(&'a Store),
-    /// A client of a NATS store that knows one of its endpoints only, so that it is cut off with it.
+    /// A NATS client that is pinned to one endpoint, so that it is partitioned together with it.
     NatsAt(&'a Store, &'a str),
     Jobs(&'a Pipeline),
-    /// One client that asks every Service.
+    /// One client that sends requests to every Service.
     Services(&'a [Endpoint]),
 }
 
-/// What the client of Services is called.
+/// The name of the Services client.
 pub const SERVICES: &str = "services";
 
 impl<'a> Client<'a> {
@@ -54,7 +54,7 @@ impl<'a> Client<'a> {
         stores.flat_map(|store| store.endpoints.iter().map(|at| Self::NatsAt(store, at.as_str()))).collect()
     }
 
-    /// What the contract calls the thing it uses; of an endpoint, the first label of its host name.
+    /// The target's name in the contract; for a pinned client, the first label of the endpoint's host name.
     pub fn name(&self) -> &'a str {
         match self {
             Self::Redis(store) | Self::Postgres(store) | Self::Etcd(store) | Self::Nats(store) => &store.name.value,
@@ -75,7 +75,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// The workload that the contract names behind it.
+    /// The workload behind the client's target, according to the contract.
     pub fn workload(&self) -> Option<&'a str> {
         match self {
             Self::Redis(store)
@@ -89,38 +89,38 @@ impl<'a> Client<'a> {
     }
 }
 
-/// Where a fleet runs and what it is called.
+/// The placement, name and settings of a fleet.
 #[derive(Debug, Clone)]
 pub struct Placement {
-    /// The run that it is of.
+    /// The run id.
     pub run: String,
-    /// Tells this fleet from others of the same run.
+    /// The fleet's name, unique within the run.
     pub fleet: String,
-    /// The node that nothing disturbs.
+    /// The reserved node.
     pub node: Option<String>,
     /// The image of the agent.
     pub image: String,
     pub load: Load,
-    /// Decides which server of several a client knows first.
+    /// Determines the order of a client's server list.
     pub seed: Seed,
-    /// How long what was accepted may take to come to its end, where the contract says so.
+    /// How long an accepted job may take to finish, if the contract sets a limit.
     pub settled_within: Option<HumanDuration>,
-    /// Of Services, by the names of their endpoints. DNS is no part of a deployment, so clients do not depend on it.
+    /// Service addresses by endpoint name. DNS is not part of a deployment, so clients do not depend on it.
     pub addresses: BTreeMap<String, String>,
 }
 
-/// What the clients of a fleet do.
+/// The load that a fleet's clients generate.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
     /// Milliseconds between two operations of one worker.
     pub pause_ms: u64,
-    /// Whether messages are also taken from the stream, by a durable consumer.
+    /// Whether a durable consumer also reads from the stream.
     pub consume: bool,
-    /// Whether there is also a client at each endpoint of NATS that knows no other.
+    /// Whether each NATS endpoint also gets a pinned client.
     pub pinned: bool,
-    /// Whether Services are asked, and nothing else is used.
+    /// Whether the load consists only of requests to Services.
     pub services: bool,
-    /// Whether clients of stores ask DNS for the members while they are not served.
+    /// Whether store clients look up the members in DNS while they are not served.
     pub looks_up: bool,
 }
 
@@ -130,7 +130,7 @@ impl Load {
         Self { pause_ms, consume: false, pinned: false, services: false, looks_up: false }
     }
 
-    /// Ten requests a second of each worker, of which every Service has two: so many tell whether one of a hundred fails.
+    /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
     pub const SERVICES: Self = Self { pause_ms: 100, consume: false, pinned: false, services: true, looks_up: false };
 }
 
@@ -158,20 +158,20 @@ pub struct SecretOf<'a> {
 }
 
 impl SecretOf<'_> {
-    /// What its copy in the namespace of the clients is called.
+    /// The name of the copy in the clients' namespace.
     pub fn copy_name(&self) -> String {
         format!("{}-{}", self.namespace, self.name)
     }
 }
 
 impl<'a> Client<'a> {
-    /// A secret in the namespace of what it uses.
+    /// A secret in the namespace of the client's target.
     pub fn secret(&self, deployment: Deployment<'a>, name: &'a str) -> SecretOf<'a> {
         let workload = self.workload().and_then(|name| deployment.workload(name));
         SecretOf { namespace: workload.map_or("default", |workload| &workload.namespace.value), name }
     }
 
-    /// The secrets that it needs.
+    /// The secrets that the client needs.
     pub fn secrets(&self, deployment: Deployment<'a>) -> Vec<SecretOf<'a>> {
         let (tls, key) = match self {
             Self::Redis(store)

@@ -1,4 +1,4 @@
-//! What a client is told: by variables, secrets by reference only.
+//! A client's configuration, as environment variables. Secrets are passed by reference only.
 
 use super::clients::{Client, Placement};
 use gauntlet_cluster::tokens::{self, Flaw};
@@ -138,7 +138,7 @@ fn token_of(deployment: Deployment<'_>, pipeline: &Pipeline) -> Option<(String, 
 /// The header with a valid token for that entry of the contract's `tokens`, and its value.
 fn token(deployment: Deployment<'_>, name: &str) -> Option<(String, String)> {
     let check = deployment.tokens().find(|check| check.name.value == name)?;
-    // Without a token, refused requests tell what is missing.
+    // If no token can be created, the refused requests show that it is missing.
     let token = tokens::own().and_then(|keys| keys.token(check, Flaw::None)).ok()?;
     Some((check.header.clone(), check.header_value(&token)))
 }
@@ -158,7 +158,7 @@ mod tests {
     use gauntlet_core::Seed;
 
     #[test]
-    fn a_client_of_jobs_is_told_what_the_contract_says_of_its_pipeline() {
+    fn job_client_is_configured_from_the_contract() {
         let placement = Placement {
             run: "run".into(),
             fleet: "fault".into(),
@@ -178,10 +178,10 @@ mod tests {
             let deployment = contract.deployment(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
-            let told = &settings(deployment, &client, &placement)["pipeline"];
-            assert_eq!(told["status_url"], pipeline.status_url, "{system}");
-            assert_eq!(told["final_states"], json!(pipeline.final_states), "{system}");
-            assert_eq!(told["key_header"], header, "{system}");
+            let configured = &settings(deployment, &client, &placement)["pipeline"];
+            assert_eq!(configured["status_url"], pipeline.status_url, "{system}");
+            assert_eq!(configured["final_states"], json!(pipeline.final_states), "{system}");
+            assert_eq!(configured["key_header"], header, "{system}");
             let variables = environment(deployment, &client, &placement);
             assert_eq!(variables.iter().any(|variable| variable["name"] == "API_KEY"), has_key, "{system}");
         }

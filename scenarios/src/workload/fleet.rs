@@ -1,4 +1,4 @@
-//! Starting, watching and ending a fleet of clients.
+//! Starts, monitors and stops a fleet of clients.
 
 use super::clients::{Client, Load, Placement, SecretOf};
 use super::pods;
@@ -26,18 +26,18 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Clients are pods of our own: they start at once or something is wrong.
+/// Clients are harness pods, which start quickly unless something is wrong.
 const RUNNING_WITHIN: Duration = Duration::from_secs(60);
 
 const GONE_WITHIN: Duration = Duration::from_secs(30);
 
-/// A word to a client and its answer; starting waits for the system, verifying reads everything back.
+/// Timeout of a control command: `start` waits for the system, `verify` reads everything back.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
 
-/// Words that change nothing.
-const QUESTIONS: [&str; 3] = ["status", "history", "peers"];
+/// Control commands without side effects.
+const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
 
-/// Clients at work.
+/// A set of running clients.
 pub struct Fleet<'a> {
     ctx: &'a ScenarioContext,
     clients: Vec<Client<'a>>,
@@ -45,10 +45,10 @@ pub struct Fleet<'a> {
     part: String,
 }
 
-/// What the clients of a fleet recorded.
+/// The recorded histories of a fleet's clients.
 pub struct Histories {
     pub stream: String,
-    /// What the clients were told to do.
+    /// The load that the clients generated.
     pub load: Load,
     by_client: ClientHistories,
 }
@@ -59,19 +59,19 @@ impl Histories {
         self.by_client.get(name).map(|(_, history)| history)
     }
 
-    /// Checks them, and records the results.
+    /// Runs a checker on the histories and records the results.
     pub fn check(&self, ctx: &ScenarioContext, input: CheckInput) -> Checked {
         ctx.check_histories(&self.by_client, input)
     }
 
-    /// The groups that a client's operations have, of those that are wanted.
+    /// The groups of a client's operations that match `is_wanted`.
     pub fn groups(&self, client: &str, is_wanted: impl Fn(&OperationGroup) -> bool) -> Vec<OperationGroup> {
         let attempts = self.of(client).into_iter().flat_map(|history| &history.attempts);
         let groups: BTreeSet<&OperationGroup> = attempts.filter_map(|attempt| attempt.group.as_ref()).collect();
         groups.into_iter().filter(|group| is_wanted(group)).cloned().collect()
     }
 
-    /// The histories of the clients that know one endpoint only, by its host's name.
+    /// The histories of the pinned clients, by host name.
     pub fn pinned<'a>(&'a self, deployment: Deployment<'a>) -> impl Iterator<Item = (&'a str, &'a History)> {
         let names = Client::pinned(deployment).into_iter().map(|client| client.name());
         names.filter_map(|name| Some((name, self.of(name)?)))
@@ -79,16 +79,16 @@ impl Histories {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts a client for everything that the deployment offers, and waits until each has reached what it uses.
-    /// Others that come before and after on the same cluster have other names, so that nobody finds what they wrote.
+    /// Starts a client for everything that the deployment offers, and waits until each has reached its target. Fleets
+    /// on the same cluster have different names, so that none reads another's data.
     ///
     /// # Errors
-    /// A client did not start, or could not reach what it uses.
+    /// A client did not start or could not reach its target.
     pub async fn start(ctx: &'a ScenarioContext, part: &str, load: Load) -> Result<Self, Error> {
         Self::start_clients(ctx, part, load, Client::of_load(ctx.deployment(), &ctx.endpoints, load)).await
     }
 
-    /// The same with these clients alone.
+    /// Like [`Fleet::start`], with only these clients.
     ///
     /// # Errors
     /// As [`Fleet::start`].
@@ -114,7 +114,7 @@ impl<'a> Fleet<'a> {
         objects.extend(fleet.clients.iter().map(|client| pods::pod(ctx.deployment(), client, &fleet.placement)));
         apply::apply(ctx.access(), &ctx.run, objects).await.map_err(|t| t.doing("cannot start the clients"))?;
         fleet.running().await?;
-        fleet.tell_all("start").await?;
+        fleet.send_to_all("start").await?;
         Ok(fleet)
     }
 
@@ -122,13 +122,13 @@ impl<'a> Fleet<'a> {
         let names: Vec<String> = self.clients.iter().map(|client| self.placement.pod_name(client)).collect();
         let namespace = self.placement.namespace();
         let condition = |snapshot: &gauntlet_cluster::view::Snapshot| {
-            let ours = || snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&namespace));
+            let own_pods = || snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&namespace));
             let is_up = |name: &String| {
-                let pod = ours().find(|pod| pod.name_any() == *name);
+                let pod = own_pods().find(|pod| pod.name_any() == *name);
                 pod.is_some_and(|pod| ready::is_ready(pod))
             };
             let down: Vec<&str> = names.iter().filter(|name| !is_up(name)).map(String::as_str).collect();
-            let errors: Vec<String> = ours()
+            let errors: Vec<String> = own_pods()
                 .filter(|pod| down.contains(&pod.name_any().as_str()))
                 .filter_map(|pod| ready::pod_problem(pod))
                 .collect();
@@ -137,16 +137,16 @@ impl<'a> Fleet<'a> {
         self.ctx.view().until("the clients to run", RUNNING_WITHIN, self.ctx.progress(), condition).await
     }
 
-    /// Says a word to a client. What only asks is said again where the stream breaks.
-    async fn tell(&self, client: &Client<'_>, word: &str) -> Result<Output, Error> {
+    /// Sends a control command to a client. Read-only commands are retried if the exec stream breaks.
+    async fn send_command(&self, client: &Client<'_>, word: &str) -> Result<Output, Error> {
         let pod = self.placement.pod_name(client);
         let namespace = self.placement.namespace();
         let place = ContainerRef { namespace: &namespace, pod: &pod, container: "agent" };
         let seconds = ANSWERS_WITHIN.as_secs().to_string();
         let command = ["/gauntlet", "agent", "control", word, "--timeout", &seconds];
-        // Its own excuse is better than ours.
+        // Longer than the agent's own timeout, whose error is more specific.
         let within = ANSWERS_WITHIN + Duration::from_secs(10);
-        match QUESTIONS.contains(&word) {
+        match READ_ONLY_COMMANDS.contains(&word) {
             true => exec::ask(self.ctx.access(), place, &command, within).await,
             false => exec::exec(self.ctx.access(), place, &command, within).await,
         }
@@ -157,47 +157,47 @@ impl<'a> Fleet<'a> {
         self.placement.stream()
     }
 
-    /// The names of its clients, and the pod and the namespace that each is.
+    /// The name, pod and namespace of each client.
     pub fn pods(&self) -> Vec<(&'a str, String, String)> {
         let pod = |client: &Client<'a>| (client.name(), self.placement.pod_name(client), self.placement.namespace());
         self.clients.iter().map(pod).collect()
     }
 
-    /// Asks the client of that store or pipeline something.
+    /// Sends a control command to the client of that store or pipeline, and returns its output.
     ///
     /// # Errors
-    /// It does not answer, or does not know.
+    /// The client does not respond, or the command fails.
     pub async fn ask(&self, name: &str, word: &str) -> Result<String, String> {
         let client = self.clients.iter().find(|client| client.name() == name);
         let client = client.ok_or_else(|| format!("{name} has no client"))?;
-        match self.tell(client, word).await {
+        match self.send_command(client, word).await {
             Ok(output) if output.success() => Ok(output.stdout),
             Ok(output) => Err(format!("{}{}", output.stdout, output.stderr).trim().to_owned()),
-            Err(trouble) => Err(trouble.message),
+            Err(error) => Err(error.message),
         }
     }
 
-    async fn tell_all(&self, word: &str) -> Result<(), Error> {
+    async fn send_to_all(&self, word: &str) -> Result<(), Error> {
         try_join_all(self.clients.iter().map(async |client| {
-            let output = self.tell(client, word).await?;
+            let output = self.send_command(client, word).await?;
             if output.success() {
                 return Ok(());
             }
-            let said = format!("{}{}", output.stdout, output.stderr);
-            Err(Error::harness(format!("the client of {} could not {word}: {}", client.name(), said.trim())))
+            let message = format!("{}{}", output.stdout, output.stderr);
+            Err(Error::harness(format!("the client of {} could not {word}: {}", client.name(), message.trim())))
         }))
         .await
         .map(drop)
     }
 
-    /// How many operations of each client have succeeded, in all and by group: one that is down must not hide behind the
-    /// others.
+    /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
+    /// down.
     ///
     /// # Errors
     /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
         let counts = try_join_all(self.clients.iter().map(async |client| {
-            let output = self.tell(client, "status").await?;
+            let output = self.send_command(client, "status").await?;
             let status: Value = serde_json::from_str(&output.stdout)
                 .with_context(|| format!("the client of {} gave no status", client.name()))?;
             Ok::<_, Error>(counts(client.name(), &status))
@@ -206,7 +206,7 @@ impl<'a> Fleet<'a> {
         Ok(counts.into_iter().flatten().collect())
     }
 
-    /// Waits until every client has succeeded `more` times more than now. Whether that came before the deadline.
+    /// Waits until every client has `more` further successes. Returns whether that happened before the deadline.
     ///
     /// # Errors
     /// A client does not answer.
@@ -214,8 +214,8 @@ impl<'a> Fleet<'a> {
         self.progress_of(|_| true, more, deadline).await
     }
 
-    /// Waits until every client is served again, or must have been: who was not, histories tell. That it looks broken is
-    /// known already.
+    /// Waits until every client is served again or the deadline passes. A timeout is reported as a suspected failure;
+    /// the histories show which client was not served.
     ///
     /// # Errors
     /// A client does not answer.
@@ -223,10 +223,10 @@ impl<'a> Fleet<'a> {
         self.await_service_of(|_| true, more, deadline).await
     }
 
-    /// As [`Fleet::await_service`], of those clients only whose names are wanted.
+    /// Like [`Fleet::await_service`], for the clients whose names match `wanted`.
     ///
     /// # Errors
-    /// As there.
+    /// A client does not answer.
     pub async fn await_service_of(
         &self,
         wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -242,10 +242,10 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// As [`Fleet::progress`], of those clients only whose names are wanted.
+    /// Like [`Fleet::progress`], for the clients whose names match `wanted`.
     ///
     /// # Errors
-    /// As there.
+    /// A client does not answer.
     pub async fn progress_of(
         &self,
         wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -255,10 +255,10 @@ impl<'a> Fleet<'a> {
         Ok(self.await_progress(wanted, more, deadline).await?.is_ok())
     }
 
-    /// As [`Fleet::progress_of`], and who was behind at the deadline.
+    /// Like [`Fleet::progress_of`], but a timeout names the clients that were behind.
     ///
     /// # Errors
-    /// As there.
+    /// A client does not answer.
     pub async fn await_progress(
         &self,
         wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -278,30 +278,30 @@ impl<'a> Fleet<'a> {
         Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await)
     }
 
-    /// Waits until the client of that store or endpoint has seen the end of `more` publishes that it began after this call, whatever
-    /// they came to, or until the deadline: what is missing then its history tells.
+    /// Waits until the client of that store or endpoint has completed `more` publishes that began after this call, with
+    /// any outcome, or until the deadline. Its history shows any shortfall.
     pub async fn await_publishes(&self, name: &str, more: u64, deadline: Duration) {
         let Ok(before) = self.status(name).await else { return };
         let publishes = OperationGroup::Stream(self.stream());
         let look = async || match still_to_end(&before, &self.status(name).await?, &publishes, more) {
             0 => Ok(()),
-            left => Err(format!("{left} are still to end")),
+            left => Err(format!("{left} have not completed")),
         };
-        let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to end"), deadline, look).await;
+        let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
     async fn status(&self, name: &str) -> Result<Value, String> {
-        let told = self.ask(name, "status").await?;
-        serde_json::from_str(&told).map_err(|error| format!("the client of {name} gave no status: {error}"))
+        let output = self.ask(name, "status").await?;
+        serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
     }
 
-    /// Ends the work, lets every client read back what is there, and takes their histories into the scenario's folder.
+    /// Stops the load, lets every client read its data back, and saves the histories in the scenario's folder.
     ///
     /// # Errors
-    /// A history could not be had. What a client could not read back its history says itself.
+    /// A history could not be fetched. Failed read-backs are recorded in the history instead.
     pub async fn finish(self) -> Result<Histories, Error> {
-        self.tell_all("stop").await?;
-        let verified = self.clients.iter().map(async |client| self.tell(client, "verify").await);
+        self.send_to_all("stop").await?;
+        let verified = self.clients.iter().map(async |client| self.send_command(client, "verify").await);
         try_join_all(verified).await?;
         let mut by_client = BTreeMap::new();
         for client in &self.clients {
@@ -313,10 +313,10 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
     }
 
-    /// What the clients have recorded by now, while they go on. Files in the scenario's folder keep it as that `part`.
+    /// The histories so far, while the clients keep running. They are saved in the scenario's folder under `part`.
     ///
     /// # Errors
-    /// A history could not be had.
+    /// A history could not be fetched.
     pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
         for client in &self.clients {
@@ -326,24 +326,24 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.placement.stream(), load: self.placement.load, by_client })
     }
 
-    /// What a client recorded, and the name of the file that keeps it. The client's file is the record; a copy that was
-    /// damaged on its way is taken once more.
+    /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
+    /// was corrupted in transit is fetched once more.
     async fn history(&self, client: &Client<'_>, name: &str) -> Result<(String, History), Error> {
         for last in [false, true] {
-            let text = self.tell(client, "history").await?.stdout;
-            // What servers answered is in it.
-            let told = self.ctx.redactor.lines(&text);
-            let file = histories::write(&self.ctx.folder, name, &told)?;
+            let text = self.send_command(client, "history").await?.stdout;
+            // Histories contain server responses, which may hold secrets.
+            let redacted = self.ctx.redactor.lines(&text);
+            let file = histories::write(&self.ctx.folder, name, &redacted)?;
             match History::parse(&text) {
                 Ok(history) => return Ok((file, history)),
                 Err(error) if last => {
                     let name = client.name();
                     return Err(Error::harness(format!("the history of the client of {name} is damaged: {error}")));
                 }
-                Err(error) => self.ctx.note(format!("a copy of a history was damaged, taking another: {error}")),
+                Err(error) => self.ctx.note(format!("a copy of a history was damaged, fetching it again: {error}")),
             }
         }
-        Err(Error::harness("no history was taken"))
+        Err(Error::harness("no history was fetched"))
     }
 
     /// Removes the clients with their namespace, and waits until it is gone: another fleet may bear the same name.
@@ -383,7 +383,7 @@ pub async fn secret_copies(
     .await
 }
 
-/// Where the endpoints of Services are reached, by their names: DNS is no part of a deployment. One that only DNS knows is left out.
+/// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.
 async fn addresses(ctx: &ScenarioContext) -> Result<BTreeMap<String, String>, Error> {
     let mut addresses = BTreeMap::new();
     for endpoint in ctx.endpoints.iter() {
@@ -399,7 +399,7 @@ async fn addresses(ctx: &ScenarioContext) -> Result<BTreeMap<String, String>, Er
     Ok(addresses)
 }
 
-/// All policies of the cluster but ours.
+/// All NetworkPolicies of the cluster except Gauntlet's.
 async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
     let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
@@ -407,8 +407,8 @@ async fn policies(ctx: &ScenarioContext) -> Result<Vec<Value>, Error> {
     list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
 }
 
-/// Removes the policies that let clients of fleets in: they stay when a fleet ends, and whoever looks at the policies
-/// of the system must not see ours.
+/// Deletes the NetworkPolicies that admit fleets' clients. They outlive a fleet, and must not be mistaken for the
+/// system's policies.
 ///
 /// # Errors
 /// They could not be removed.
@@ -431,13 +431,14 @@ fn described(client: &str, group: Option<&OperationGroup>) -> String {
     group.map_or(client.to_owned(), |group| format!("{client} ({group})"))
 }
 
-/// How many operations of a group have come to an end, as a client's status has it.
+/// How many operations of a group have completed, according to a client's status.
 fn ended(status: &Value, group: &OperationGroup) -> u64 {
     let tally = &status["groups"][group.to_string()];
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }
 
-/// How many operations have to end until `more` of those that began after `before` have. What was under way then began earlier.
+/// How many operations must still complete until `more` that began after `before` have. Those in flight at `before` do
+/// not count.
 fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
     let enough = ended(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
     enough.saturating_sub(ended(now, group))
@@ -457,7 +458,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn an_operation_has_ended_whatever_it_came_to() {
+    fn operations_of_every_outcome_count_as_completed() {
         let publishes = json!({"ok": 7, "refused": 1, "failed": 2, "unknown": 3, "last_ok_ms_ago": 900});
         let status = json!({"ok": 9, "under_way": 4, "groups": {"stream:a": publishes, "consumer:a": {"ok": 2}}});
         let stream = |name: &str| OperationGroup::Stream(name.to_owned());
@@ -473,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_lasts_until_enough_was_tried_that_began_during_it() {
+    fn only_operations_begun_during_the_cut_count() {
         let status = |failed: u64| json!({"under_way": 1, "groups": {"stream:a": {"ok": 7, "failed": failed}}});
         let stream = OperationGroup::Stream("a".to_owned());
         assert_eq!([0, 5, 6, 9].map(|failed| still_to_end(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);

@@ -1,13 +1,13 @@
 //! Clients inside the cluster: the agent's workloads, started for one part of a scenario, and what they recorded.
 //!
-//! - [`clients`]: what clients there are
-//! - [`environment`]: what a client is told
-//! - [`pods`]: the objects that a fleet of clients is
-//! - [`fleet`]: starting, watching and ending a fleet
+//! - [`clients`]: the clients of a deployment
+//! - [`environment`]: a client's configuration
+//! - [`pods`]: the Kubernetes objects of a fleet
+//! - [`fleet`]: starts, monitors and stops a fleet
 //! - [`checks`]: from histories to results
-//! - [`writers`]: clients of everything that keeps data, beside those that ask Services
-//! - [`guest`]: a pod of our own in the place of one of the cluster's
-//! - [`tool`]: a pod of our own that does something once when it is told
+//! - [`writers`]: clients of stores and pipelines, run beside the Services client
+//! - [`guest`]: a harness pod in place of a cluster component
+//! - [`tool`]: a harness pod that runs one-off commands
 
 pub mod checks;
 pub mod clients;
@@ -30,29 +30,29 @@ use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Successes of every client that make a control, and that show that it works.
+/// Successful operations per client that a control needs, and that show that the client works.
 const AT_WORK: u64 = 50;
 
 const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
-/// Answers of every Service that make a control.
+/// Responses per Service that a control needs.
 const ANSWERED: u64 = 50;
 
-/// Enough for programs that listen 15 s after their pods count as ready, also on ports that are asked five times a second.
+/// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Lets clients work without any fault, as the control; then starts others to the same work, for the fault to come.
+/// Runs the load without a fault as the control, then starts new clients with the same load for the fault.
 ///
 /// # Errors
-/// Clients could not be started or ended, or did not get to work.
+/// Clients could not be started or stopped, or made no progress.
 pub async fn start_load(ctx: &ScenarioContext, load: Load) -> Result<(Control, Fleet<'_>), Error> {
     start_parts(ctx, load, ["control", "fault"]).await
 }
 
-/// As [`start_load`], while the client of [`start_asking`] goes on.
+/// Like [`start_load`], while the client of [`start_asking`] keeps running.
 ///
 /// # Errors
-/// As there.
+/// As [`start_load`].
 pub async fn start_load_beside(ctx: &ScenarioContext, load: Load) -> Result<(Control, Fleet<'_>), Error> {
     start_parts(ctx, load, ["data-control", "data"]).await
 }
@@ -65,9 +65,9 @@ async fn start_parts<'a>(
 ) -> Result<(Control, Fleet<'a>), Error> {
     let control = run_control(ctx, control, load).await?;
     let fleet = Fleet::start(ctx, fault, load).await?;
-    // A control that is not clean says itself what is wrong, which an error would hide.
+    // A control that is not clean already explains the problem, which an error would hide.
     if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? && control.is_clean() {
-        return Err(Error::harness("the clients do not get to work before the fault"));
+        return Err(Error::harness("the clients make no progress before the fault"));
     }
     Ok((control, fleet))
 }
@@ -91,7 +91,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
 /// Checks that every endpoint answers, while nothing is disturbed.
 ///
 /// # Errors
-/// The client could not be started, or does not tell what it has seen.
+/// The client could not be started, or its history could not be fetched.
 pub async fn ask_once(ctx: &ScenarioContext) -> Result<(), Error> {
     if ctx.endpoints.is_empty() {
         return Ok(());
@@ -102,12 +102,12 @@ pub async fn ask_once(ctx: &ScenarioContext) -> Result<(), Error> {
     Ok(())
 }
 
-/// Lets a client ask every Service without any fault, as the control, and then go on for the fault to come. A Service that does not
-/// answer even without a fault is a result of its own, and the client is started again for the others: `others` keeps the
-/// context that asks only them, and what follows goes by the context that is returned. `None` where no Service answers.
+/// Starts a client that requests every Service, first as the control and then on through the fault. A Service that
+/// fails without a fault gets its own result, and the client is restarted for the rest: `others` stores the context
+/// with only those, and the caller must use the returned context. `None` if no Service responds.
 ///
 /// # Errors
-/// The client could not be started, or does not tell what it has seen.
+/// The client could not be started, or its history could not be fetched.
 pub async fn start_asking<'a>(
     ctx: &'a ScenarioContext,
     others: &'a OnceLock<ScenarioContext>,
@@ -121,7 +121,7 @@ pub async fn start_asking<'a>(
     }
     fleet.finish().await?;
     if all_answer {
-        ctx.note("a Service did not answer at first: all are asked again before the fault");
+        ctx.note("a Service did not answer at first: the control is repeated before the fault");
         let (fleet, histories) = ask_without_fault(ctx, "again").await?;
         return Ok(Some((ctx, checks::control(ctx, &histories), fleet)));
     }
@@ -131,7 +131,7 @@ pub async fn start_asking<'a>(
         ctx.note(format!("no fault is injected, since no Service answers without one: {silent}"));
         return Ok(None);
     }
-    ctx.note(format!("these Services do not answer without a fault and are not asked during it: {silent}"));
+    ctx.note(format!("these Services do not answer without a fault and get no requests during it: {silent}"));
     let ctx = others.get_or_init(|| ctx.asking(answering));
     let (fleet, histories) = ask_without_fault(ctx, "others").await?;
     Ok(Some((ctx, checks::control(ctx, &histories), fleet)))

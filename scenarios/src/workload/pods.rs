@@ -1,4 +1,4 @@
-//! The objects that a fleet of clients is: a namespace, pods, and policies that let them in.
+//! The Kubernetes objects of a fleet: a namespace, pods, and NetworkPolicies that admit them.
 
 use super::clients::{Client, Placement};
 use super::environment::{TLS, environment};
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 const CONTROL_PORT: u16 = 7070;
 
-/// The namespace of a fleet's own: in that of the system its pods would count against quotas and defaults.
+/// The fleet's own namespace. In the system's namespace its pods would be subject to quotas and defaults.
 pub fn namespace(placement: &Placement) -> Value {
     let name = placement.namespace();
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {AGENT_LABEL: "clients"}}})
@@ -36,7 +36,7 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
     container["resources"] =
         json!({"requests": {"cpu": "50m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "256Mi"}});
     if let Client::Services(_) = client {
-        // It asks at a steady rate; one that waits for its own share of a processor would measure that.
+        // No CPU limit: this client sends at a steady rate, and throttling would distort its measurements.
         container["resources"] = json!({"requests": {"cpu": "100m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}});
     }
     container["ports"] = json!([{"name": "control", "containerPort": CONTROL_PORT}]);
@@ -60,8 +60,8 @@ pub fn pod(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placemen
     })
 }
 
-/// Policies that let the clients reach what they use. They are made only for workloads to which the contract restricts
-/// access: elsewhere a policy would shut others out.
+/// NetworkPolicies that let the clients reach their targets. Only for workloads whose ingress the contract restricts:
+/// elsewhere a policy would block all other traffic.
 pub fn policies(deployment: Deployment<'_>, clients: &[Client<'_>]) -> Vec<Value> {
     let restricted = deployment.contract.network.iter().flat_map(|network| &network.restricted_ingress);
     let restricted: Vec<&str> = restricted.map(|name| name.as_str()).collect();
@@ -70,8 +70,8 @@ pub fn policies(deployment: Deployment<'_>, clients: &[Client<'_>]) -> Vec<Value
     targets.map(|target| let_in(&target.name.value, &target.namespace.value, &target.labels)).collect()
 }
 
-/// Policies that let the clients reach Services whose pods do not take traffic from everybody. `existing` are all policies of
-/// the cluster.
+/// NetworkPolicies that let the clients reach Services whose pods have restricted ingress. `existing` are all policies
+/// of the cluster.
 pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<Value> {
     let restricts = |policy: &Value, endpoint: &Endpoint| {
         let labels = endpoint.labels.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
@@ -80,10 +80,10 @@ pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<V
             && types.is_none_or(|types| types.iter().any(|kind| kind == "Ingress"))
             && selects(&policy["spec"]["podSelector"], &labels)
     };
-    // Whoever comes from outside has to be let in by the deployment itself.
+    // The deployment itself must admit traffic from outside.
     let inside = endpoints.iter().filter(|endpoint| !endpoint.is_outside());
     let restricted = inside.filter(|endpoint| existing.iter().any(|policy| restricts(policy, endpoint)));
-    // The same Service may be asked in several ways.
+    // A Service may have several endpoints.
     let restricted: BTreeMap<_, _> = restricted.map(|it| ((&it.namespace, &it.service), &it.labels)).collect();
     restricted.into_iter().map(|((namespace, service), labels)| let_in(service, namespace, labels)).collect()
 }
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pinned_client_knows_its_endpoint_alone_and_takes_nothing() {
+    fn pinned_client_has_one_endpoint_and_no_consumer() {
         let contract = contract();
         let deployment = contract.deployment(None).unwrap();
         let pinned = Client::pinned(deployment);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_gets_secrets_by_reference_only_and_lives_on_the_quiet_node() {
+    fn client_gets_secrets_by_reference_and_runs_on_the_reserved_node() {
         let contract = contract();
         let deployment = contract.deployment(None).unwrap();
         let redis = Client::all(deployment)[0];
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_of_services_are_let_in_where_pods_do_not_take_traffic_from_everybody() {
+    fn service_clients_are_admitted_where_ingress_is_restricted() {
         let endpoint = |name: &str| Endpoint {
             name: name.to_owned(),
             service: name.to_owned(),

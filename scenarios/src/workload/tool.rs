@@ -1,4 +1,4 @@
-//! A pod of our own that reaches a store as its clients do, and waits to be told what to do there.
+//! A harness pod that reaches a store as its clients do, and runs one-off commands against it.
 
 use super::clients::{Client, Load, Placement};
 use super::fleet::secret_copies;
@@ -16,7 +16,7 @@ use std::time::Duration;
 
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
-/// A pod of ours.
+/// A harness pod for one-off commands.
 pub struct Tool<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
@@ -24,15 +24,15 @@ pub struct Tool<'a> {
 }
 
 impl<'a> Tool<'a> {
-    /// A pod that can reach what the client uses.
+    /// Starts a pod that can reach the client's target.
     ///
     /// # Errors
-    /// It does not run.
+    /// The pod does not start.
     pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
         Self::client_beside(ctx, client, "keeper").await
     }
 
-    /// The same beside others of the scenario, from which `part` tells it.
+    /// Like [`Tool::client`]; `part` distinguishes the pod from others of the scenario.
     ///
     /// # Errors
     /// As [`Tool::client`].
@@ -68,25 +68,25 @@ impl<'a> Tool<'a> {
         apply::apply(ctx.access(), &ctx.run, objects).await.map_err(|t| t.doing(format!("cannot start {name}")))?;
         let up = |snapshot: &Snapshot| {
             let is_it = |pod: &Pod| pod.name_any() == name && pod.namespace().as_ref() == Some(&namespace);
-            let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it is not there")?;
+            let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it does not exist")?;
             if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
         };
         ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), up).await?;
         Ok(Self { ctx, namespace, name })
     }
 
-    /// Lets the pod do something of `agent`, once: what it printed, what it complained of otherwise.
+    /// Runs an `agent` command once. Returns its stdout, or its stderr as the error.
     ///
     /// # Errors
-    /// It failed, or did not end in time, and may have done it.
+    /// The command failed or timed out; it may still have taken effect.
     pub async fn tell(&self, words: &[&str], within: Duration) -> Result<String, String> {
         printed(words, exec::exec(self.ctx.access(), self.place(), &command(words), within).await)
     }
 
-    /// The same of something that only looks, which may be done twice.
+    /// Like `tell`, for a read-only command that may be retried.
     ///
     /// # Errors
-    /// It failed, or did not end in time.
+    /// The command failed or timed out.
     pub async fn ask(&self, words: &[&str], within: Duration) -> Result<String, String> {
         printed(words, exec::ask(self.ctx.access(), self.place(), &command(words), within).await)
     }
@@ -104,9 +104,9 @@ fn printed(words: &[&str], output: Result<Output, Error>) -> Result<String, Stri
     match output {
         Ok(output) if output.success() => Ok(output.stdout),
         Ok(output) => {
-            let said = output.stderr.trim();
-            Err(format!("`{}` ended with {}: {said}", words.join(" "), output.code))
+            let stderr = output.stderr.trim();
+            Err(format!("`{}` exited with {}: {stderr}", words.join(" "), output.code))
         }
-        Err(trouble) => Err(trouble.message),
+        Err(error) => Err(error.message),
     }
 }

@@ -1,5 +1,5 @@
-//! Clients of stores and pipelines beside those that ask Services: whatever is done to pods and nodes, what was acknowledged to them has
-//! to be there afterwards.
+//! Clients of stores and pipelines that run beside the Services client. Their acknowledged writes must survive any pod
+//! or node fault.
 
 use super::checks::{self, Allowance};
 use super::{Client, Fleet, Histories, Load, start_load, start_load_beside};
@@ -10,7 +10,7 @@ use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Successes of every client that show that it is served again.
+/// Successful operations per client that show that it is served again.
 const AT_WORK: u64 = 30;
 
 /// Pods are ready by then, and members of a store have found each other or soon will.
@@ -25,12 +25,12 @@ pub struct Writers<'a> {
 }
 
 impl<'a> Writers<'a> {
-    /// Lets them work, first without a fault. The control is then that of all clients: `asked` is what came of those that ask
-    /// Services. Where the contract has no stores or `asked` decides already, there are no writers; nor where `others` has a context,
-    /// as [`super::start_asking`] leaves it: a Service that does not answer without a fault has failed already, and may be that of a store.
+    /// Starts the writers, first without a fault, and returns the control of all clients; `asked` is the control of the
+    /// Services client. There are no writers if the contract has no stores, `asked` is not clean, or
+    /// [`super::start_asking`] has set `others`: a Service has then failed without a fault, and may be that of a store.
     ///
     /// # Errors
-    /// Clients could not be started or ended, or did not get to work.
+    /// Clients could not be started or stopped, or made no progress.
     pub async fn start(
         ctx: &'a ScenarioContext,
         others: &OnceLock<ScenarioContext>,
@@ -43,7 +43,7 @@ impl<'a> Writers<'a> {
         Ok((control, Some(Self { ctx, fleet })))
     }
 
-    /// The same where nobody asks Services meanwhile. The control is theirs alone.
+    /// Like [`Writers::start`], without a Services client. The control covers only the writers.
     ///
     /// # Errors
     /// As [`Writers::start`].
@@ -52,12 +52,12 @@ impl<'a> Writers<'a> {
         Ok((control, Self { ctx, fleet }))
     }
 
-    /// The clients, to ask them how they fare.
+    /// The clients, for querying their progress.
     pub fn fleet(&self) -> &Fleet<'a> {
         &self.fleet
     }
 
-    /// Ends them without a judgement; each has read back what is there.
+    /// Stops the writers without checking their histories. Each reads its data back first.
     ///
     /// # Errors
     /// As [`Writers::conclude`].
@@ -65,11 +65,11 @@ impl<'a> Writers<'a> {
         self.fleet.finish().await
     }
 
-    /// Ends them, where there are any. `is_steady` says whether the pods are ready again; without it there was no fault, and nothing is
-    /// judged.
+    /// Stops the writers, if any, and checks them. `is_steady` says whether the pods are ready again; `None` means that
+    /// there was no fault, and nothing is judged.
     ///
     /// # Errors
-    /// A client does not answer, or a history could not be had.
+    /// A client does not answer, or a history could not be fetched.
     pub async fn conclude(writers: Option<Self>, is_steady: Option<bool>) -> Result<(), Error> {
         match (writers, is_steady) {
             (Some(writers), Some(is_steady)) => writers.judge(is_steady).await,
@@ -78,8 +78,8 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// Lets them read back what is there, and checks it. How long a store was away is no question here: one without replicas
-    /// waits for its pod or its node.
+    /// Lets the writers read their data back, and checks it. Unavailability is not judged: a store without replicas has
+    /// to wait for its pod or node.
     async fn judge(self, is_steady: bool) -> Result<(), Error> {
         let Self { ctx, fleet } = self;
         if is_steady {
@@ -97,7 +97,7 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// How much may be lost of what was acknowledged to a client, and the promise that this is about. `None` where the contract does
+/// How many of a client's acknowledged writes may be lost, and the promise that applies. `None` if the contract does
 /// not say.
 pub(crate) fn allowed<'a>(deployment: Deployment<'a>, client: Client<'a>) -> Option<(Allowance, &'a str)> {
     let (promise, otherwise) = match client {
@@ -112,7 +112,8 @@ pub(crate) fn allowed<'a>(deployment: Deployment<'a>, client: Client<'a>) -> Opt
     Some((NOTHING, promise.map_or(otherwise, |promise| promise.as_str())))
 }
 
-/// One server keeps what it has committed. Replicas take over without what they were not sent yet, unless somebody promises otherwise.
+/// A single server keeps what it has committed. Replicas may lack writes at failover, unless the contract promises
+/// otherwise.
 fn allowed_of_postgres<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
     if let Some(failover) = deployment.failover(&store.name.value) {
         let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);
@@ -125,7 +126,7 @@ fn allowed_of_postgres<'a>(deployment: Deployment<'a>, store: &'a Store) -> Opti
     Some((NOTHING, promise))
 }
 
-/// Redis acknowledges before others have a write, so that some are lost by design. A single one that writes no log keeps nothing.
+/// Redis replicates asynchronously, so some writes are lost by design. A single server without AOF keeps nothing.
 fn allowed_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
     if let Some(failover) = deployment.failover(&store.name.value) {
         let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);

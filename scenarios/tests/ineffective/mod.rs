@@ -19,7 +19,7 @@ use std::time::Duration;
 #[derive(Default)]
 pub struct Ineffective {
     real: Embedded,
-    /// Powers that its clusters do not claim to have.
+    /// Capabilities that its clusters do not report.
     without: BTreeSet<Capability>,
     /// Pods are not deleted either, nor workloads restarted.
     pods_stay: bool,
@@ -35,7 +35,7 @@ impl Ineffective {
     }
 }
 
-struct Unharmed {
+struct IneffectiveCluster {
     real: Box<dyn Cluster>,
     access: Access,
     without: BTreeSet<Capability>,
@@ -62,7 +62,7 @@ impl Provider for Ineffective {
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
         let cluster = self.real.launch(wanted).await?;
         let access = unenforced::access(cluster.access(), self.pods_stay).await?;
-        Ok(Box::new(Unharmed { real: cluster, access, without: self.without.clone() }))
+        Ok(Box::new(IneffectiveCluster { real: cluster, access, without: self.without.clone() }))
     }
 
     fn ids(&self) -> Result<Vec<String>, Error> {
@@ -79,7 +79,7 @@ impl Provider for Ineffective {
 }
 
 #[async_trait]
-impl Cluster for Unharmed {
+impl Cluster for IneffectiveCluster {
     fn id(&self) -> &str {
         self.real.id()
     }
@@ -134,7 +134,7 @@ impl Cluster for Unharmed {
 }
 
 #[async_trait]
-impl Containers for Unharmed {
+impl Containers for IneffectiveCluster {
     async fn hold(&self, _: &str, _: &str, _: &str) -> Result<(), Error> {
         Ok(())
     }
@@ -145,7 +145,7 @@ impl Containers for Unharmed {
 }
 
 #[async_trait]
-impl Traffic for Unharmed {
+impl Traffic for IneffectiveCluster {
     async fn disturb(&self, _: &str, _: &TrafficFault) -> Result<(), Error> {
         Ok(())
     }
@@ -164,7 +164,7 @@ impl Traffic for Unharmed {
 }
 
 #[async_trait]
-impl PodLoad for Unharmed {
+impl PodLoad for IneffectiveCluster {
     async fn load(&self, _: &str, _: &str, _: &BTreeMap<String, String>, _: u32) -> Result<(), Error> {
         Ok(())
     }
@@ -175,7 +175,7 @@ impl PodLoad for Unharmed {
 }
 
 #[async_trait]
-impl ApiLifecycle for Unharmed {
+impl ApiLifecycle for IneffectiveCluster {
     async fn stop_scheduler(&self) -> Result<(), Error> {
         Ok(())
     }
@@ -190,7 +190,7 @@ impl ApiLifecycle for Unharmed {
 }
 
 #[async_trait]
-impl NodeLifecycle for Unharmed {
+impl NodeLifecycle for IneffectiveCluster {
     async fn stop(&self, _: &str) -> Result<(), Error> {
         Ok(())
     }

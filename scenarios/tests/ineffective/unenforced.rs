@@ -1,6 +1,6 @@
-//! An API that accepts what it is told and does nothing of it, as far as faults are concerned: each write of a network
-//! policy, of a StatefulSet's replicas and each deletion of a claim becomes a dry run, and a container that is told to
-//! delete everything is told to say so instead. Where pods are to stay, so do their deletion and the restart of their workloads.
+//! An API client that turns faults into no-ops: each write of a network policy or of a StatefulSet's replicas and each
+//! deletion of a claim becomes a dry run, and a command that wipes a store is replaced by `echo OK`. With `pods_stay`,
+//! pod deletions and workload restarts become dry runs too.
 
 use gauntlet_cluster::Access;
 use gauntlet_core::Error;
@@ -11,7 +11,7 @@ use kube::client::{Body, ClientBuilder};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use tower::util::MapRequestLayer;
 
-/// The same cluster, reached through such an API.
+/// Access to the same cluster through that client.
 ///
 /// # Errors
 /// The cluster's kubeconfig cannot be used again.
@@ -29,7 +29,7 @@ pub async fn access(real: &Access, pods_stay: bool) -> Result<Access, Error> {
 fn dry(mut request: Request<Body>, pods_stay: bool) -> Request<Body> {
     let (path, query) = (request.uri().path().to_owned(), request.uri().query().unwrap_or_default().to_owned());
     let is_without_effect = is_without_effect(request.method(), &path) || (pods_stay && replaces_pods(&request, &path));
-    // Options of a deletion that has a body are read from there alone.
+    // A DELETE with a body reads its options from the body only.
     if is_without_effect && request.method() == Method::DELETE {
         *request.body_mut() = Body::from(br#"{"dryRun": ["All"]}"#.to_vec());
     }
@@ -49,7 +49,7 @@ fn dry(mut request: Request<Body>, pods_stay: bool) -> Request<Body> {
     request
 }
 
-/// Whether it would be a fault if it were done.
+/// Whether the request would inject a fault, and so must become a dry run.
 fn is_without_effect(method: &Method, path: &str) -> bool {
     let writes = [Method::POST, Method::PUT, Method::PATCH].contains(method);
     (writes && path.contains("/networkpolicies"))
@@ -64,7 +64,7 @@ fn replaces_pods(request: &Request<Body>, path: &str) -> bool {
         || (request.method() == Method::PATCH && path.starts_with("/apis/apps/v1/") && is_merged)
 }
 
-/// What to run instead of a command that deletes everything: one that answers as it would.
+/// Replaces a wipe command in an exec query by one that only prints the same reply.
 fn harmless(query: &str) -> Option<String> {
     let is_command = |part: &&str| part.starts_with("command=");
     let wipes = query.split('&').filter(is_command).any(|part| WIPES.contains(&part));

@@ -1,4 +1,4 @@
-//! What a job came to that could not take a whole backup, and what it left. Pure.
+//! Judges a job that could not take a complete backup, and the files that it left. Pure.
 
 use crate::backup::names;
 use crate::backup::take::Entry;
@@ -10,16 +10,17 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// What volumes in memory are counted in, in bytes.
+/// The allocation unit of in-memory volumes, in bytes.
 const PAGE: u64 = 4096;
 
-/// Whatever bears a name that a backup's artefacts have, empty or not.
+/// The paths that match a backup's file name patterns, empty or not.
 pub fn named_like_backups(patterns: &[String], entries: &[Entry]) -> BTreeSet<String> {
     let fits = |entry: &&Entry| patterns.iter().any(|pattern| names::time_in(pattern, &entry.path).is_some());
     entries.iter().filter(fits).map(|entry| entry.path.clone()).collect()
 }
 
-/// Of a job that could not save everything: it must not succeed, and must leave nothing that could be taken for a backup.
+/// Judges a job that could not save everything: it must not succeed, nor leave files that could be mistaken for a
+/// backup.
 /// `ended` is `None` when it had not ended `within` its time; `left` has the files under names of backups.
 pub fn incomplete(
     check: &Check,
@@ -50,7 +51,7 @@ pub fn taken(entries: &[Entry]) -> u64 {
     entries.iter().filter(|entry| !entry.folder).map(|entry| entry.size.div_ceil(PAGE) * PAGE).sum()
 }
 
-/// A volume in which about half of what is needed fits.
+/// A volume size that holds about half of `need`.
 pub fn too_small(need: u64) -> u64 {
     (need / 2 / PAGE).max(1) * PAGE
 }
@@ -58,8 +59,7 @@ pub fn too_small(need: u64) -> u64 {
 /// `backoffLimit` where it is not set.
 const RETRIES_BY_DEFAULT: i64 = 6;
 
-/// A Job that tries again once, where its template would do so again and again: the second try meets what the first has
-/// left, and a third would meet nothing new.
+/// Limits a Job to one retry: the second attempt sees the leftovers of the first, and a third would show nothing new.
 pub fn at_most_one_retry(mut job: Value) -> Value {
     let retries = job["spec"]["backoffLimit"].as_i64().unwrap_or(RETRIES_BY_DEFAULT);
     job["spec"]["backoffLimit"] = json!(retries.min(1));

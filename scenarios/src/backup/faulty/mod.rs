@@ -3,9 +3,9 @@
 //! backup.
 //!
 //! - [`outage`]: which members go down, and whether all data can be read without them
-//! - [`room`]: a backup on a volume of its own, as large as we like
+//! - [`room`]: a backup on a separate volume of a chosen size
 //! - [`checks`]: how a job ended, and what it left
-//! - [`mod@trial`]: one backup through all of it
+//! - [`mod@trial`]: all of these faults for one backup
 
 pub mod checks;
 pub mod outage;
@@ -34,7 +34,7 @@ impl Scenario for BackupFaulty {
     fn info(&self) -> Info {
         Info {
             name: "backup.faulty",
-            summary: "members down, a full volume, half an artefact: nothing incomplete reports success",
+            summary: "members down, a full volume, a truncated file: nothing incomplete reports success",
             needs: &[HoldContainer::NEEDS, Capability::RestoreData],
             // Stores are emptied, and a restore that goes wrong leaves them so.
             cluster: ClusterNeed::Own,
@@ -44,7 +44,7 @@ impl Scenario for BackupFaulty {
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
         match targets(deployment).next() {
-            None => Err("this overlay has no backup of a Redis Cluster or of JetStream that can be asked".to_owned()),
+            None => Err("this overlay has no backup of a Redis Cluster or of JetStream that can be queried".to_owned()),
             Some(_) => Ok(()),
         }
     }
@@ -54,7 +54,7 @@ impl Scenario for BackupFaulty {
         for target in targets(ctx.deployment()) {
             trials.push(trial(ctx, target).await?);
         }
-        // Backups of different stores have nothing to do with each other, so they share the time that retries take.
+        // Backups of different stores are independent, so they run concurrently and their retries overlap.
         ctx.phase(Phase::Control);
         try_join_all(trials.iter_mut().map(|trial| trial.control())).await?;
         ctx.phase(Phase::Inject);
@@ -63,7 +63,7 @@ impl Scenario for BackupFaulty {
     }
 }
 
-/// The backups whose stores we can fill, read and take apart.
+/// The backups of stores that Gauntlet can fill, read and disrupt.
 fn targets(deployment: Deployment<'_>) -> impl Iterator<Item = Target<'_>> {
     let can_be_asked = |target: &Target<'_>| {
         let kind = &target.store.kind;
@@ -74,11 +74,11 @@ fn targets(deployment: Deployment<'_>) -> impl Iterator<Item = Target<'_>> {
 
 async fn trial<'a>(ctx: &'a ScenarioContext, target: Target<'a>) -> Result<Box<dyn Trial + 'a>, Error> {
     if is_redis(&target.store.kind) {
-        let keeper = Tool::client(ctx, &Client::Redis(target.store)).await?;
+        let tool = Tool::client(ctx, &Client::Redis(target.store)).await?;
         let outages = outage::of_redis(ctx, target).await?;
-        return Ok(Box::new(BackupTrial::new(ctx, target, RedisDataset::new(ctx, target, keeper)?, outages)));
+        return Ok(Box::new(BackupTrial::new(ctx, target, RedisDataset::new(ctx, target, tool)?, outages)));
     }
-    let keeper = Tool::client(ctx, &Client::Nats(target.store)).await?;
+    let tool = Tool::client(ctx, &Client::Nats(target.store)).await?;
     let outages = outage::of_nats(ctx, target)?;
-    Ok(Box::new(BackupTrial::new(ctx, target, NatsDataset::new(target, keeper), outages)))
+    Ok(Box::new(BackupTrial::new(ctx, target, NatsDataset::new(target, tool), outages)))
 }

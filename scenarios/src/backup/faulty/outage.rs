@@ -13,21 +13,21 @@ use kube::ResourceExt;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outage {
     pub situation: Situation,
-    /// As names of objects have it.
+    /// The form used in object names.
     pub word: &'static str,
-    /// In the order in which they go; they come back in the other one.
+    /// In the order in which they are stopped; they are restarted in reverse.
     pub pods: Vec<String>,
     /// Whether clients can read all data nevertheless.
     pub readable: bool,
-    /// Whether those that stay up have a copy of everything between them. Then a backup may be whole even where clients
-    /// cannot read: a leader that has lost its quorum still hands out snapshots until it notices.
+    /// Whether the remaining members together hold a copy of all data. Then a backup may be complete even if clients
+    /// cannot read: a leader that has lost its quorum still serves snapshots until it notices.
     pub copied: bool,
 }
 
-/// All nodes of a shard, the primary last, so that nobody takes over.
+/// An outage of all nodes of a shard, the primary last, so that no replica takes over.
 ///
 /// # Errors
-/// The cluster does not tell its shards.
+/// The cluster's shards cannot be determined.
 pub async fn of_redis(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Outage>, Error> {
     let members = Members::of(ctx, target.store)?;
     let views = members.views(None).await;
@@ -60,15 +60,15 @@ fn shards(view: &Topology) -> Vec<Vec<&Node>> {
         .collect()
 }
 
-/// A shard by lot. It is not that of `first`, if there is another: who asks `first` for the way finds nobody there and
-/// fails whatever he makes of the rest.
+/// Picks a random shard, avoiding that of `first` if possible: a client that discovers the cluster through `first`
+/// would fail however it handles the missing shard.
 fn victim(shards: &[Vec<String>], first: &str, seed: Seed) -> Option<Vec<String>> {
     let others: Vec<Vec<String>> = shards.iter().filter(|pods| !pods.iter().any(|pod| pod == first)).cloned().collect();
     let from: &[Vec<String>] = if others.is_empty() { shards } else { &others };
     seed.choose("shard", from).cloned()
 }
 
-/// One peer, with which the others are still a quorum, and then so many that they are none.
+/// Two outages: a minority of the peers, then one more peer so that quorum is lost.
 ///
 /// # Errors
 /// There are no peers.
@@ -97,7 +97,7 @@ fn peers(pods: &[String], copied: bool, seed: Seed) -> Vec<Outage> {
         left.retain(|pod| *pod != next);
         lost.push(next);
     }
-    // The last of them is the one too many.
+    // Losing the last of them breaks the quorum.
     let Some(last) = lost.pop() else { return vec![] };
     let quorum = Outage { situation: Situation::PeerDown, word: "peer", pods: lost, readable: true, copied: true };
     let none = Outage { situation: Situation::QuorumLost, word: "quorum", pods: vec![last], readable: false, copied };
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_peer_that_goes_takes_the_quorum_with_it() {
+    fn stopping_the_last_peer_breaks_the_quorum() {
         for (count, with_quorum, without) in [(1, 0, 1), (2, 0, 1), (3, 1, 1), (5, 2, 1)] {
             let pods: Vec<String> = (0..count).map(|number| format!("n-{number}")).collect();
             let outages = peers(&pods, true, Seed(1));

@@ -1,9 +1,9 @@
-//! A backup's Job on a volume of its own, in memory and as large as we like, in place of the claim: where it is too small,
-//! the fault that the volume is full.
+//! Runs a backup's Job with an in-memory volume of a chosen size in place of its claim. A size that is too small is the
+//! full-volume fault.
 //!
-//! Two containers of ours come before those of the template. The first measures how much the volume takes and takes it
-//! away again; the second stays until the others have ended, and tells then what lies on the volume, which goes with the
-//! pod.
+//! Two of Gauntlet's containers start before those of the template. The first measures the volume's capacity and
+//! deletes what it wrote. The second runs until the others have exited and then lists the volume, which is deleted with
+//! the pod.
 
 use super::checks;
 use crate::backup::take::{self, Entry, Target};
@@ -29,19 +29,19 @@ const WATCH: &str = "gauntlet-watch";
 
 const SHOWS_WITHIN: Duration = Duration::from_secs(90);
 
-/// The volume and how much of it is asked for.
+/// The size of the volume, and how much of it is measured.
 #[derive(Debug, Clone, Copy)]
 pub struct VolumeSize {
     /// Bytes that the volume has.
     pub bytes: u64,
-    /// Bytes that are tried.
+    /// Bytes that the measurement tries to write.
     pub tried: u64,
 }
 
-/// The volume that no container has.
+/// The name of the claim's volume, which no container mounts.
 const PLACE: &str = "place";
 
-/// The Job with the room in place of the claim.
+/// The backup's Job with the in-memory volume in place of the claim.
 ///
 /// # Errors
 /// The template mounts no such claim.
@@ -58,8 +58,8 @@ fn with_room(mut job: Value, claim: &str, image: &str, room: VolumeSize) -> Opti
     let volume = volumes.iter_mut().find(|v| v["persistentVolumeClaim"]["claimName"] == claim)?;
     let name = volume["name"].clone();
     *volume = json!({"name": name, "emptyDir": {"medium": "Memory", "sizeLimit": room.bytes.to_string()}});
-    // No container has the claim, but it says on which node the pod may be: elsewhere, backups that want to be beside
-    // each other could not be where the claim is.
+    // No container mounts the claim, but it pins the pod to the claim's node. On another node, this pod would pull
+    // backup pods with pod affinity away from the claim.
     volumes.push(json!({"name": PLACE, "persistentVolumeClaim": {"claimName": claim}}));
     let container = |called: &str, words: Value| {
         let mut container = agent_pod::container(called, image);
@@ -77,25 +77,25 @@ fn with_room(mut job: Value, claim: &str, image: &str, room: VolumeSize) -> Opti
     Some(job)
 }
 
-/// What lies on the volume of each of the Job's pods that has ended.
+/// The files on the volume of each of the Job's terminated pods.
 ///
 /// # Errors
-/// One of them does not tell.
+/// A pod did not report its files.
 pub async fn left(ctx: &ScenarioContext, namespace: &str, job: &str) -> Result<Vec<Vec<Entry>>, String> {
     let pods = pods_of(&ctx.view().snapshot(), namespace, job);
     let mut all = Vec::new();
     for pod in pods {
         let pod = pod.name_any();
-        let told = last_line(ctx.access(), ContainerRef { namespace, pod: &pod, container: WATCH }).await?;
-        all.push(serde_json::from_str(&told).map_err(|error| format!("{pod} tells nothing of its volume: {error}"))?);
+        let line = last_line(ctx.access(), ContainerRef { namespace, pod: &pod, container: WATCH }).await?;
+        all.push(serde_json::from_str(&line).map_err(|error| format!("{pod} did not list its volume: {error}"))?);
     }
-    if all.is_empty() { Err("none of its pods is there any more".to_owned()) } else { Ok(all) }
+    if all.is_empty() { Err("none of its pods exists any more".to_owned()) } else { Ok(all) }
 }
 
 async fn last_line(access: &gauntlet_cluster::Access, place: ContainerRef<'_>) -> Result<String, String> {
     let log = exec::logs(access, place, false, Some(1)).await?;
     let line = log.lines().last().unwrap_or_default();
-    // The time comes first.
+    // Skip the timestamp.
     Ok(line.split_once(' ').map_or("", |(_, text)| text).to_owned())
 }
 
@@ -105,12 +105,12 @@ fn pods_of(snapshot: &Snapshot, namespace: &str, job: &str) -> Vec<Arc<Pod>> {
     snapshot.pods.iter().filter(here).cloned().collect()
 }
 
-/// A Job whose pods have a volume on which what they write does not fit.
+/// Fault: a Job whose pods have a volume too small for what they write.
 pub struct SmallVolume {
     pub namespace: String,
     pub name: String,
     pub job: Value,
-    /// Bytes that the same Job took where there was room.
+    /// Bytes that the same Job wrote to a large enough volume.
     pub need: u64,
 }
 
@@ -139,11 +139,11 @@ impl Fault for SmallVolume {
         };
         let pod = match fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), measured).await {
             Ok(pod) => pod,
-            Err(trouble) => return Proof::Missing(trouble.message),
+            Err(error) => return Proof::Missing(error.message),
         };
         let place = ContainerRef { namespace: &self.namespace, pod: &pod, container: MEASURE };
         match last_line(fault_context.cluster.access(), place).await {
-            Ok(told) => self.is_too_small(&told).map_or_else(Proof::Missing, Proof::Shown),
+            Ok(line) => self.is_too_small(&line).map_or_else(Proof::Missing, Proof::Shown),
             Err(why) => Proof::Missing(why),
         }
     }
@@ -156,15 +156,15 @@ impl Fault for SmallVolume {
         };
         match fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await {
             Ok(()) => Proof::Shown(Observed::SmallVolumesGone),
-            Err(trouble) => Proof::Missing(trouble.message),
+            Err(error) => Proof::Missing(error.message),
         }
     }
 }
 
 impl SmallVolume {
-    fn is_too_small(&self, told: &str) -> Result<Observed, String> {
+    fn is_too_small(&self, line: &str) -> Result<Observed, String> {
         let Measured { fits, refusal } =
-            serde_json::from_str(told).map_err(|error| format!("the volume was not measured: {error}"))?;
+            serde_json::from_str(line).map_err(|error| format!("the volume was not measured: {error}"))?;
         match refusal {
             Some(message) if fits < self.need => Ok(Observed::VolumeFull { fits, needed: self.need, message }),
             _ => Err(format!("the volume took {fits} bytes, the backup {}", self.need)),
@@ -174,8 +174,8 @@ impl SmallVolume {
 
 fn has_measured(pod: &Pod) -> bool {
     let statuses = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
-    let mut ours = statuses.filter(|status| status.name == MEASURE);
-    ours.any(|status| {
+    let mut measuring = statuses.filter(|status| status.name == MEASURE);
+    measuring.any(|status| {
         let state = status.state.as_ref().and_then(|state| state.terminated.as_ref());
         state.is_some_and(|ended| ended.exit_code == 0)
     })
@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_claim_and_nothing_else_gives_way_to_the_room() {
+    fn only_the_claim_is_replaced_by_the_memory_volume() {
         let job = json!({"spec": {"template": {"spec": {
             "initContainers": [{"name": "own"}],
             "volumes": [{"name": "a", "secret": {}}, {"name": "b", "persistentVolumeClaim": {"claimName": "c"}}],
@@ -204,15 +204,15 @@ mod tests {
     }
 
     #[test]
-    fn only_a_refusal_before_what_is_needed_is_a_volume_too_small() {
+    fn a_volume_is_too_small_only_if_a_write_fails_below_the_needed_size() {
         let fault = SmallVolume { namespace: "n".into(), name: "j".into(), job: Value::Null, need: 10 };
-        for (told, shown) in [
+        for (line, shown) in [
             (r#"{"fits": 9, "refusal": "No space left on device"}"#, true),
             (r#"{"fits": 10, "refusal": "No space left on device"}"#, false),
             (r#"{"fits": 10, "refusal": null}"#, false),
             ("", false),
         ] {
-            assert_eq!(fault.is_too_small(told).is_ok(), shown, "{told}");
+            assert_eq!(fault.is_too_small(line).is_ok(), shown, "{line}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! One backup through all of it: taken without any fault, on a volume too small, with members down; then a backup whose
-//! job succeeded is restored, which must fail once half of a file is missing.
+//! All faults for one backup: it is taken without a fault, on a volume that is too small, and with members down. Then a
+//! successful backup is restored, which must fail once a file is truncated.
 
 use super::checks;
 use super::outage::Outage;
@@ -21,20 +21,20 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::experiment::Ongoing;
 use std::time::Duration;
 
-/// VolumeSize in which any backup of known data fits, and how much of it is tried, in bytes.
+/// A volume size that holds any backup of the test dataset.
 const PLENTY: VolumeSize = VolumeSize { bytes: 64 << 20, tried: 1 << 20 };
 
-/// How long members that went down may still be taken for alive: a leader without a quorum notices within some twenty
-/// seconds, and each look takes as long as clients are patient.
+/// How long stopped members may still be considered alive: a leader without a quorum notices within about twenty
+/// seconds, and each attempt to read takes up to the client timeout.
 const UNREADABLE_WITHIN: Duration = Duration::from_secs(90);
 
-/// What trials of all stores do.
+/// The steps of a trial, for any kind of store.
 #[async_trait]
 pub trait Trial: Send + Sync {
     /// Fills the store and takes backups of it without any fault.
     async fn control(&mut self) -> Result<(), Error>;
 
-    /// Everything else.
+    /// Injects the faults and checks the backups and restores.
     async fn disturb(&self) -> Result<(), Error>;
 }
 
@@ -42,12 +42,12 @@ pub trait Trial: Send + Sync {
 pub struct BackupTrial<'a, K: TestDataset> {
     ctx: &'a ScenarioContext,
     target: Target<'a>,
-    kept: K,
+    dataset: K,
     outages: Vec<Outage>,
     healthy: Option<Healthy<K>>,
 }
 
-/// What was there and what was taken of it before any fault.
+/// The data and its backup before any fault.
 struct Healthy<K: TestDataset> {
     before: K::Dump,
     /// The time of the backup on the claim.
@@ -58,15 +58,15 @@ struct Healthy<K: TestDataset> {
 }
 
 impl<'a, K: TestDataset> BackupTrial<'a, K> {
-    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, kept: K, outages: Vec<Outage>) -> Self {
-        Self { ctx, target, kept, outages, healthy: None }
+    pub fn new(ctx: &'a ScenarioContext, target: Target<'a>, dataset: K, outages: Vec<Outage>) -> Self {
+        Self { ctx, target, dataset, outages, healthy: None }
     }
 
     fn check(&self, name: &str) -> Check {
         self.target.check(self.ctx, name)
     }
 
-    /// Names of Jobs of ours, and of parts of a restore.
+    /// A name for one of Gauntlet's Jobs or for a restore.
     fn word(&self, part: &str) -> String {
         format!("{}-{part}", self.target.backup.name.value)
     }
@@ -75,7 +75,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         format!("gauntlet-{}-{}", self.ctx.slug(), self.word(part))
     }
 
-    /// Takes a backup onto the claim: how the job ended, and what is there since under names of backups.
+    /// Takes a backup onto the claim. Returns how the job ended, and the claim's entries without earlier backups.
     async fn take(&self, part: &str) -> Result<(Option<Ended>, Vec<Entry>), Error> {
         let before = checks::named_like_backups(&self.target.patterns(), &take::list(self.ctx, self.target).await?);
         let name = self.job(part);
@@ -89,13 +89,13 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         Ok((ended, entries))
     }
 
-    /// The time of a backup whose job succeeded, or what there is instead.
+    /// The timestamp of a backup whose job succeeded, or else a finding.
     fn time(&self, ended: Option<&Ended>, entries: &[Entry]) -> Result<String, Finding> {
         let ended = take::succeeded(ended, self.target.backup.within.0)?;
         take::files(&self.target.patterns(), entries, ended)
     }
 
-    /// The same on a volume with room for everything: the bytes that it takes there.
+    /// Takes a backup on a large enough volume and returns its size there in bytes.
     async fn measure(&self) -> Result<Result<u64, Finding>, Error> {
         let name = self.job("room");
         let job = room::job(self.ctx, self.target, &name, PLENTY).await?;
@@ -125,8 +125,8 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         ctx.heal(fault).await
     }
 
-    /// Takes the members down one outage after the other, and a backup during each: those whose jobs succeeded and that may
-    /// be complete, with the outage of each.
+    /// Injects the outages one after the other and takes a backup during each. Returns the backups whose jobs succeeded
+    /// and that may be complete, each with its outage.
     async fn outages(&self, healthy: &Healthy<K>) -> Result<Vec<(String, &Outage)>, Error> {
         let mut faults = Vec::new();
         let mut taken = Vec::new();
@@ -136,7 +136,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             }
             let (ended, entries) = self.take(outage.word).await?;
             let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(outage.situation.clone());
-            if !outage.readable && self.kept.dump().await.is_ok() {
+            if !outage.readable && self.dataset.dump().await.is_ok() {
                 self.ctx.record(check.unknown(Finding::DataReadable));
             } else if outage.copied && ended.as_ref().is_some_and(|ended| ended.succeeded) {
                 match self.time(ended.as_ref(), &entries) {
@@ -152,14 +152,14 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         while let Some(fault) = faults.pop() {
             self.ctx.heal(fault).await?;
         }
-        let read = settled(self.ctx, &self.kept, &healthy.before).await;
+        let read = settled(self.ctx, &self.dataset, &healthy.before).await;
         match read.compare() {
             Ok(comparison) if comparison.is_same() => Ok(taken),
             _ => Err(Error::harness(format!("the store is not as it was once its members are back: {read}"))),
         }
     }
 
-    /// Whether they really are down, and data cannot be read where it must not be.
+    /// Stops the outage's members. Returns whether they are down and, where expected, the data is unreadable.
     async fn go_down(
         &self,
         outage: &Outage,
@@ -181,10 +181,10 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         if outage.readable {
             return Ok(true);
         }
-        let what = format!("{} not to give all its data", self.target.store.name.value);
-        let look = async || match self.kept.dump().await {
+        let what = format!("{} to fail a full read", self.target.store.name.value);
+        let look = async || match self.dataset.dump().await {
             Err(why) => Ok(why),
-            Ok(dump) => Err(self.kept.summary(&dump)),
+            Ok(dump) => Err(self.dataset.summary(&dump)),
         };
         let unreadable = self.ctx.poll_until(&what, UNREADABLE_WITHIN, look).await;
         let (check, is_unreadable) =
@@ -196,8 +196,8 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         Ok(is_unreadable)
     }
 
-    /// Empties the store and restores a backup whose job succeeded in that situation. As the control of faults in its files,
-    /// where everything is as it was.
+    /// Empties the store and restores a backup whose job succeeded in that situation. If all data is restored, returns
+    /// the control for the faults that damage its files.
     async fn complete(
         &self,
         healthy: &Healthy<K>,
@@ -205,7 +205,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         (word, situation): (&str, Situation),
     ) -> Result<Option<Control>, Error> {
         let store = self.target.store.name.value.clone();
-        let fault = self.ctx.inject(Wipe { store, kept: &self.kept }, healthy.control.clone()).await?;
+        let fault = self.ctx.inject(Wipe { store, dataset: &self.dataset }, healthy.control.clone()).await?;
         let took_effect = fault.took_effect();
         self.ctx.heal(fault).await?;
         if !took_effect {
@@ -217,12 +217,12 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             self.ctx.record(check.broken(finding));
             return Ok(None);
         }
-        let read = settled(self.ctx, &self.kept, &healthy.before).await;
+        let read = settled(self.ctx, &self.dataset, &healthy.before).await;
         let finding = read.compare().map_or_else(Finding::message, Finding::Dataset);
         Ok(is_restored(self.ctx, check, read).then_some(Control::Clean { finding }))
     }
 
-    /// Restores with half of a file missing, each in its turn, and then with all of them complete again.
+    /// Restores with each file truncated in turn, and then with all files intact.
     async fn truncated(&self, time: &str, control: &Control) -> Result<(), Error> {
         for (number, pattern) in self.target.patterns().iter().enumerate() {
             let file = files::fill(pattern, time);
@@ -251,10 +251,10 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
 #[async_trait]
 impl<K: TestDataset> Trial for BackupTrial<'_, K> {
     async fn control(&mut self) -> Result<(), Error> {
-        let filled = self.kept.fill(1).await?;
-        let before = self.kept.dump().await;
-        let before = before.map_err(|why| Error::harness(format!("what is there cannot be read: {why}")))?;
-        self.ctx.note(format!("known data: {filled}"));
+        let filled = self.dataset.fill(1).await?;
+        let before = self.dataset.dump().await;
+        let before = before.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))?;
+        self.ctx.note(format!("test dataset: {filled}"));
         let (taken, measured) = tokio::join!(self.take("control"), self.measure());
         let ((ended, entries), measured) = (taken?, measured?);
         let check = self.check(names::BACKUP_JOB).when(Situation::NoFault);

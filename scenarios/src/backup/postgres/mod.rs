@@ -1,16 +1,16 @@
 //! `backup.postgres`: the data of a PostgreSQL is backed up, deleted and restored, and every table compared by digests. The
 //! contract says how; where it names no backup, PostgreSQL's own programs do it in the pod of the server.
 //!
-//! - [`dataset`]: known data, and digests of everything
+//! - [`dataset`]: the test dataset, and digests of all tables
 //! - [`programs`]: `pg_dump` and `pg_restore` in the server's pod
-//! - [`trial`]: a database through both of them
+//! - [`trial`]: backup and restore with those programs
 
 pub mod dataset;
 pub mod programs;
 pub mod trial;
 
 use super::take::Target;
-use super::trip::there_and_back;
+use super::trip::backup_and_restore;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use dataset::PostgresDataset;
@@ -31,12 +31,12 @@ pub struct BackupPostgres;
 pub enum Procedure<'a> {
     /// As the contract says.
     Documented(Target<'a>),
-    /// The contract does not say: by the programs that come with the server, which is a pod of that workload.
+    /// The contract names no backup: use the server's own programs, in a pod of that workload.
     OwnPrograms(&'a Store, &'a Workload),
 }
 
 impl<'a> Procedure<'a> {
-    /// That of the first database with a documented backup, or else of the first database.
+    /// The procedure for the first database with a documented backup, or else for the first database.
     ///
     /// # Errors
     /// Why there is nothing to back up.
@@ -80,14 +80,14 @@ impl Scenario for BackupPostgres {
         }
         match procedure {
             Procedure::Documented(target) => {
-                let keeper = Tool::client(ctx, &Client::Postgres(target.store)).await?;
-                there_and_back(ctx, target, &PostgresDataset { keeper, everything: false }).await.map(drop)
+                let tool = Tool::client(ctx, &Client::Postgres(target.store)).await?;
+                backup_and_restore(ctx, target, &PostgresDataset { tool, everything: false }).await.map(drop)
             }
             Procedure::OwnPrograms(store, workload) => {
-                let keeper = Tool::client(ctx, &Client::Postgres(store)).await?;
+                let tool = Tool::client(ctx, &Client::Postgres(store)).await?;
                 let programs = ServerPrograms::find(ctx, store, workload).await?;
-                let kept = PostgresDataset { keeper, everything: true };
-                let tried = DatabaseTrial { ctx, store, kept, programs: &programs }.run().await;
+                let dataset = PostgresDataset { tool, everything: true };
+                let tried = DatabaseTrial { ctx, store, dataset, programs: &programs }.run().await;
                 programs.clean_up().await;
                 tried
             }
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_way_back_to_a_moment_promises_recovery_to_a_point_in_time() {
+    fn only_a_restore_with_until_promises_point_in_time_recovery() {
         let mut backup = load("cordum").backups[0].clone();
         assert!(!backup.is_to_moment());
         let command = |moment: &str| vec!["recover".to_owned(), format!("--until={moment}")];

@@ -1,4 +1,4 @@
-//! `pg_dump` and `pg_restore` in the pod of the server, as somebody would use them who has nothing else.
+//! Runs `pg_dump` and `pg_restore` in the server's pod, as an operator without other backup tools would.
 
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready::{is_ready, pods_of};
@@ -13,7 +13,8 @@ use std::time::Duration;
 /// How long one command may take.
 const ENDS_WITHIN: Duration = Duration::from_secs(300);
 
-/// Prints a new folder where the server is one that can be restored. Arguments of all scripts: user, database, folder.
+/// Creates and prints a temporary folder if the server can be restored. Arguments of all scripts: user, database,
+/// folder.
 const PREPARE: &str = r#"
 command -v pg_dump > /dev/null && command -v pg_restore > /dev/null || { echo "it has no pg_dump or no pg_restore" >&2; exit 1; }
 is_standby=$(psql --no-psqlrc --no-password --tuples-only --no-align --username="$1" --dbname="$2" \
@@ -28,13 +29,13 @@ pg_dump --no-password --format=custom --username="$1" --dbname="$2" > "$3/backup
 wc -c < "$3/backup"
 "#;
 
-/// Restores the first bytes of the backup, as many as the fourth argument says: everything or nothing.
+/// Restores the first `$4` bytes of the backup, in a single transaction.
 const RESTORE: &str = r#"
 head -c "$4" "$3/backup" > "$3/part" || exit 99
 pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$3/part"
 "#;
 
-/// What [`RESTORE`] ends with where it was not even tried.
+/// The exit code of [`RESTORE`] when `pg_restore` was not run.
 const NOT_TRIED: i32 = 99;
 
 const CLEAN_UP: &str = r#"rm -r "$3""#;
@@ -46,18 +47,18 @@ pub struct ServerPrograms<'a> {
     pod: String,
     user: &'a str,
     database: &'a str,
-    /// In the pod, for the backup.
+    /// The backup folder in the pod.
     folder: String,
 }
 
 impl<'a> ServerPrograms<'a> {
-    /// Those in the first pod that is ready and no standby.
+    /// Finds the programs in the first ready pod that is not a standby.
     ///
     /// # Errors
     /// There is none, or it lacks the programs.
     pub async fn find(ctx: &'a ScenarioContext, store: &'a Store, workload: &'a Workload) -> Result<Self, Error> {
         let StoreKind::Postgres { database, user } = &store.kind else {
-            return Err(Error::harness(format!("{} is no PostgreSQL", store.name.value)));
+            return Err(Error::harness(format!("{} is not a PostgreSQL database", store.name.value)));
         };
         let pods = pods_of(workload, &ctx.view().snapshot());
         let mut seen = Vec::new();
@@ -71,7 +72,7 @@ impl<'a> ServerPrograms<'a> {
             seen.push(format!("{}: {}", programs.pod, output.stderr.trim()));
         }
         let seen = if seen.is_empty() { "no pod is ready".to_owned() } else { seen.join("; ") };
-        Err(Error::harness(format!("{} cannot be backed up by programs of its own: {seen}", store.name.value)))
+        Err(Error::harness(format!("{} cannot be backed up with its own pg_dump: {seen}", store.name.value)))
     }
 
     async fn run(&self, script: &str, bytes: &str) -> Result<Output, Error> {
@@ -83,10 +84,10 @@ impl<'a> ServerPrograms<'a> {
         exec::exec(self.ctx.access(), place, &command, ENDS_WITHIN).await
     }
 
-    /// Backs the database up: how many bytes that took.
+    /// Backs up the database and returns the backup's size in bytes.
     ///
     /// # Errors
-    /// The command could not be run. What it came to otherwise is a finding.
+    /// The command could not be run. A command that fails is a finding.
     pub async fn back_up(&self) -> Result<Result<u64, Finding>, Error> {
         let output = self.run(BACK_UP, "").await?;
         Ok(size(&output))
@@ -95,17 +96,17 @@ impl<'a> ServerPrograms<'a> {
     /// Restores the first `bytes` of the backup.
     ///
     /// # Errors
-    /// The command could not be run. What it came to otherwise is a finding.
+    /// The command could not be run. A command that fails is a finding.
     pub async fn restore(&self, bytes: u64) -> Result<Result<(), Finding>, Error> {
         let output = self.run(RESTORE, &bytes.to_string()).await?;
         match output.code {
             0 => Ok(Ok(())),
             NOT_TRIED => {
-                Err(Error::harness(format!("{} has no room for a backup: {}", self.pod, output.stderr.trim())))
+                Err(Error::harness(format!("{} has no disk space for a backup: {}", self.pod, output.stderr.trim())))
             }
             code => {
                 let action = format!("`pg_restore` in {}", self.pod);
-                let message = format!("it ended with {code}: {}", output.stderr.trim());
+                let message = format!("it exited with {code}: {}", output.stderr.trim());
                 Ok(Err(Finding::RestoreFailed { step: 1, of: 1, action, message }))
             }
         }

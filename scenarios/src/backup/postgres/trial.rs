@@ -16,7 +16,7 @@ use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Situati
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
-/// Successes of every client in each of its operations: more than checkers need of their part of them.
+/// Successes per client and kind of operation: more than the checkers need.
 const AT_WORK: u64 = 50;
 
 const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
@@ -24,20 +24,20 @@ const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 pub struct DatabaseTrial<'a> {
     pub ctx: &'a ScenarioContext,
     pub store: &'a Store,
-    pub kept: PostgresDataset<'a>,
+    pub dataset: PostgresDataset<'a>,
     pub programs: &'a ServerPrograms<'a>,
 }
 
 impl DatabaseTrial<'_> {
     /// # Errors
-    /// Gauntlet could not do its part.
+    /// A harness error.
     pub async fn run(&self) -> Result<(), Error> {
         let ctx = self.ctx;
         ctx.phase(Phase::Control);
         let control = self.control().await?;
         let Some((bytes, before)) = self.back_up().await? else { return Ok(()) };
         ctx.phase(Phase::Inject);
-        let fault = Wipe { store: self.store.name.value.clone(), kept: &self.kept };
+        let fault = Wipe { store: self.store.name.value.clone(), dataset: &self.dataset };
         let fault = ctx.inject(fault, control).await?;
         let is_gone = fault.took_effect();
         ctx.phase(Phase::Heal);
@@ -54,24 +54,24 @@ impl DatabaseTrial<'_> {
         check.about(Subject::store(&self.store.name.value))
     }
 
-    /// Clients at work without any fault. They are done before the backup, so that nothing changes while it is compared.
+    /// Runs the clients without a fault. They finish before the backup, so that the compared data does not change.
     async fn control(&self) -> Result<Control, Error> {
         let fleet = Fleet::start(self.ctx, "control", Load::every_ms(20)).await?;
         if !fleet.progress(AT_WORK, AT_WORK_WITHIN).await? {
-            return Err(Error::harness("the clients do not get to work before the backup"));
+            return Err(Error::harness("the clients make no progress before the backup"));
         }
         Ok(checks::control(self.ctx, &fleet.finish().await?))
     }
 
     async fn read(&self) -> Result<PostgresDump, Error> {
-        self.kept.dump().await.map_err(|why| Error::harness(format!("what is there cannot be read: {why}")))
+        self.dataset.dump().await.map_err(|why| Error::harness(format!("cannot read the store's data: {why}")))
     }
 
-    /// The size of the backup, and what was there both before and after it was taken. `None` where there is no backup.
+    /// Returns the size of the backup and the data that did not change while it was taken; `None` if the backup failed.
     async fn back_up(&self) -> Result<Option<(u64, PostgresDump)>, Error> {
         let ctx = self.ctx;
-        let filled = self.kept.fill(1).await?;
-        ctx.note(format!("with known data: {filled}"));
+        let filled = self.dataset.fill(1).await?;
+        ctx.note(format!("with the test dataset: {filled}"));
         let first = self.read().await?;
         let check = self.check(names::BACKUP_TAKEN).when(Situation::NoFault);
         let bytes = match self.programs.back_up().await? {
@@ -83,8 +83,8 @@ impl DatabaseTrial<'_> {
         };
         ctx.record(check.held(Finding::AsExpected));
         let before = first.unchanged_in(&self.read().await?);
-        if before.ours() < first.ours() {
-            return Err(Error::harness("known data has changed during the backup, though nobody else writes it"));
+        if before.dataset_len() < first.dataset_len() {
+            return Err(Error::harness("the test dataset changed during the backup, though only Gauntlet writes it"));
         }
         let changing = first.relations.len() - before.relations.len();
         if changing > 0 {
@@ -117,7 +117,7 @@ impl DatabaseTrial<'_> {
         if !is_restorable {
             return Ok(());
         }
-        let read = settled(ctx, &self.kept, before).await;
+        let read = settled(ctx, &self.dataset, before).await;
         if is_restored(ctx, check.named(names::DATA_RESTORED), read) {
             let within = ctx.deployment().contract.steady_state.within.0;
             ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
@@ -126,8 +126,8 @@ impl DatabaseTrial<'_> {
     }
 }
 
-/// Whether a damaged backup was refused for its damage: then the complete one `is_restorable`. `accepted` says what it means that
-/// it was not refused.
+/// Judges the restore of a damaged backup. A refusal counts only if the intact backup `is_restorable`. `accepted` is
+/// the finding if it was not refused.
 pub(in crate::backup) fn refused(
     check: &Check,
     tried: Result<(), Finding>,

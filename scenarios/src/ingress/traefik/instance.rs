@@ -1,28 +1,28 @@
-//! The Traefik of a deployment, as far as its manifests say: where it stands, and which routes it serves. Pure.
+//! The Traefik of a deployment according to its manifests: its namespace and labels, and which routes it serves. Pure.
 
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, image_name, list};
 use serde_json::Value;
 
-/// The API group of its first releases, which the third does not know.
+/// The API group of early Traefik releases, which v3 does not support.
 const FIRST_GROUP: &str = "traefik.containo.us";
 
-/// Nothing is known of one that the deployment does not bring along.
+/// A Traefik's settings; unknown unless the deployment includes it.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Instance {
     pub namespace: String,
     pub labels: Labels,
     /// `allowCrossNamespace`
     pub crosses_namespaces: bool,
-    /// Names of those that its arguments define; none where they stand elsewhere.
+    /// The entry points that its arguments define; empty if they are configured elsewhere.
     pub entry_points: Vec<String>,
-    /// The first number of its release.
+    /// Its major version.
     pub release: Option<u32>,
 }
 
 impl Instance {
-    /// That of the deployment. Without one it is where its chart installs it.
+    /// The deployment's Traefik, or else one with the namespace and labels of the Helm chart.
     pub fn of(manifests: &Manifests<'_>) -> Self {
         let found = manifests.workloads.iter().find_map(Self::of_workload);
         let labels = [("app.kubernetes.io/name".to_owned(), "traefik".to_owned())].into();
@@ -65,10 +65,10 @@ impl Instance {
         if self.entry_points.is_empty() || named.peek().is_none() || named.any(is_known) {
             return Ok(());
         }
-        Err(format!("Traefik has none of its entry points, but {}", self.entry_points.join(", ")))
+        Err(format!("Traefik has none of its entry points, only {}", self.entry_points.join(", ")))
     }
 
-    /// How it reads rules, where that is not as today.
+    /// The rule syntax, if it is not the current one.
     pub fn rule_syntax(&self) -> Option<&'static str> {
         self.release.is_some_and(|release| release < 3).then_some("v2")
     }

@@ -1,4 +1,4 @@
-//! What middlewares of Traefik are meant to do: as a contract says, or else as they say themselves. Pure.
+//! The intended behaviour of Traefik middlewares: from the contract, or else from their own spec. Pure.
 
 use crate::ingress::rate::Limit;
 use crate::ingress::table::Annotations;
@@ -6,7 +6,8 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
-/// The limit of the rate. What a contract says counts as a whole: another `period` makes another limit of the same numbers.
+/// The intended rate limit. The contract's is taken as a whole, since a different `period` changes what the same
+/// numbers mean.
 pub fn limit(promised: &Value, deployed: &Value) -> Option<Limit> {
     let limit = [promised, deployed].into_iter().map(|spec| &spec["rateLimit"]).find(|limit| limit.is_object())?;
     let average = limit["average"].as_u64().filter(|average| *average > 0)?;
@@ -15,7 +16,7 @@ pub fn limit(promised: &Value, deployed: &Value) -> Option<Limit> {
     Some(Limit::new(u32::try_from(rate).ok()?, u32::try_from(burst).ok()?))
 }
 
-/// A time as Traefik writes it: seconds without a unit. A second where there is none.
+/// Parses a Traefik duration: a bare number is seconds, and the default is one second.
 fn milliseconds(period: &Value) -> Option<u64> {
     let text = match period {
         Value::Null => return Some(1000),
@@ -26,14 +27,14 @@ fn milliseconds(period: &Value) -> Option<u64> {
     u64::try_from(time.0.as_millis()).ok().filter(|millis| *millis > 0)
 }
 
-/// Origins and methods for CORS, in the words of the annotations that say the same. Empty where there is nothing to ask for.
+/// CORS origins and methods, as the equivalent ingress-nginx annotations. Empty if there is nothing to test.
 pub fn cors(promised: &Value, deployed: &Value) -> Annotations {
     let headers = |spec: &Value, name: &str| -> Option<String> {
         let all: Vec<&str> = list(&spec["headers"], name).filter_map(Value::as_str).collect();
         (!all.is_empty()).then(|| all.join(", "))
     };
     let meant = |name: &str| headers(promised, name).or_else(|| headers(deployed, name));
-    // Patterns have no example.
+    // No example origin can be derived from a regex.
     let Some(origins) = meant("accessControlAllowOriginList") else { return Annotations::new() };
     // Without methods there is no header for them.
     let methods = meant("accessControlAllowMethods").unwrap_or_else(|| "*".to_owned());

@@ -1,9 +1,9 @@
-//! IngressRoutes, asked through a Traefik of ours where that of the deployment stands: a pod answers, and middlewares for CORS and for
-//! the rate do what they are meant to.
+//! Requests IngressRoutes through a harness Traefik placed where the deployment's Traefik runs: a pod must answer, and
+//! CORS and rate limit middlewares must behave as intended.
 //!
-//! - `instance`: the Traefik of the deployment
-//! - `table`: what it makes of its custom resources
-//! - `meant`: what middlewares are meant to do
+//! - `instance`: the deployment's Traefik
+//! - `table`: the routing table built from its custom resources
+//! - `meant`: the intended behaviour of middlewares
 
 mod instance;
 mod meant;
@@ -29,7 +29,7 @@ use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use table::{Fate, Rule};
+use table::{Rule, RuleStatus};
 
 const ROUTE: &str = "IngressRoute";
 const MIDDLEWARE: &str = "Middleware";
@@ -39,7 +39,7 @@ pub fn has_route(deployment: Deployment<'_>) -> bool {
     !promised(deployment, ROUTE, None).is_empty()
 }
 
-/// What a contract says of objects of a kind, of all names or one.
+/// The contract's entries for objects of a kind, optionally filtered by name.
 fn promised<'a>(deployment: Deployment<'a>, kind: &str, name: Option<&str>) -> Vec<&'a ObjectFields> {
     let is_it = |it: &&ObjectFields| {
         it.kind.value == kind && !it.absent && name.is_none_or(|name| it.name.as_deref().is_none_or(|its| its == name))
@@ -47,18 +47,18 @@ fn promised<'a>(deployment: Deployment<'a>, kind: &str, name: Option<&str>) -> V
     deployment.objects().filter(is_it).collect()
 }
 
-/// Judges all IngressRoutes, and says whether there are any.
+/// Judges all IngressRoutes. Returns whether there were any to request.
 ///
 /// # Errors
-/// What the API said.
+/// An API request failed.
 pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     let objects = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::of(&objects);
     let pods = ctx.view().snapshot().pods;
     let instance = Instance::of(&manifests);
     let table = table::read(&manifests, &instance, &|namespace, selector| is_running(&pods, namespace, selector));
-    let is_asked = |rule: &&Rule| !matches!(rule.fate, Fate::Unasked(_));
-    tell_unasked(ctx, &table.rules);
+    let is_asked = |rule: &&Rule| !matches!(rule.status, RuleStatus::Untested(_));
+    remark_on_untested(ctx, &table.rules);
     if !table.rules.iter().any(|rule| is_asked(&rule)) {
         return Ok(false);
     }
@@ -67,7 +67,7 @@ pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     if !table.left_out.is_empty() {
         let kinds: Vec<&str> = table.left_out.iter().map(String::as_str).collect();
         ctx.remark(format!(
-            "routes were asked without these middlewares of Traefik, which are not judged: {}",
+            "routes were requested without these Traefik middlewares, which are not judged: {}",
             kinds.join(", ")
         ));
     }
@@ -100,17 +100,17 @@ fn is_running(pods: &[Arc<Pod>], namespace: &str, selector: &Value) -> bool {
     pods.iter().any(is_it)
 }
 
-fn tell_unasked(ctx: &ScenarioContext, rules: &[Rule]) {
+fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
     for rule in rules {
-        if let Fate::Unasked(why) = &rule.fate {
-            ctx.remark(format!("not asked: a route of the IngressRoute {}, since {why}", rule.route.ingress));
+        if let RuleStatus::Untested(why) = &rule.status {
+            ctx.remark(format!("not requested: a route of the IngressRoute {}, since {why}", rule.route.ingress));
         }
     }
 }
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
 fn check(ctx: &ScenarioContext, route: &str, name: &str) -> Check {
-    of_object(ctx, (ROUTE, route), route, name, expectation::LEADS_IN)
+    of_object(ctx, (ROUTE, route), route, name, expectation::INGRESS_ROUTES)
 }
 
 fn of_object(
@@ -137,8 +137,8 @@ impl IngressRoute<'_> {
         let own: Vec<&Route> = self.rules.iter().map(|rule| &rule.route).collect();
         let mut last_seen = silent(self.ctx, self.proxy, &own).await;
         for rule in &self.rules {
-            // Traefik itself only says that it has no such route.
-            if let (Fate::Refused(why), Some(seen)) = (&rule.fate, last_seen.get_mut(&rule.route.url())) {
+            // Traefik's own response only says that the route does not exist.
+            if let (RuleStatus::Refused(why), Some(seen)) = (&rule.status, last_seen.get_mut(&rule.route.url())) {
                 seen.clone_from(why);
             }
         }
@@ -157,7 +157,7 @@ impl IngressRoute<'_> {
         }
     }
 
-    /// Those that it has, and those that the contract says it has.
+    /// The route's middlewares: those deployed and those in the contract.
     fn middlewares(&self) -> BTreeSet<String> {
         let entries = promised(self.ctx.deployment(), ROUTE, Some(self.name));
         let rules = entries
@@ -175,7 +175,8 @@ impl IngressRoute<'_> {
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
         let deployed = self.manifests.of_kind(MIDDLEWARE).find(|it| it.name() == name);
         let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
-        let check = |check: &str| of_object(self.ctx, (MIDDLEWARE, name), self.name, check, expectation::DOES_AS_SET);
+        let check =
+            |check: &str| of_object(self.ctx, (MIDDLEWARE, name), self.name, check, expectation::INGRESS_SETTINGS);
         let wanted = meant::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {
@@ -187,14 +188,14 @@ impl IngressRoute<'_> {
                 self.rate(&check(names::RATE_LIMITED), limit, &first.url()).await;
             }
             Some(Limit { rate, .. }) => self.ctx.remark(format!(
-                "not judged: the limit of the Middleware {name}, since one client cannot tell {rate} requests each second from fewer"
+                "not judged: the limit of the Middleware {name}, since one client cannot distinguish {rate} requests per second from a lower limit"
             )),
             None => {}
         }
     }
 
-    /// Exceeds the limit twice without a pause: what may come at once hides how much may come each second, and Traefik forgets a client
-    /// that was silent for a second or two.
+    /// Exceeds the limit twice without a pause: the burst allowance masks the per-second rate, and Traefik forgets a
+    /// client that is idle for a second or two.
     async fn rate(&self, check: &Check, limit: Limit, url: &str) {
         let first = limits(self.ctx, self.proxy, check, limit, url).await;
         if first.outcome != Outcome::Held {

@@ -1,4 +1,4 @@
-//! What Traefik makes of IngressRoutes, Middlewares and TraefikServices, as settings of its provider `file`. Pure.
+//! Translates IngressRoutes, Middlewares and TraefikServices into configuration for Traefik's `file` provider. Pure.
 //!
 //! Rules: doc.traefik.io/traefik/routing/providers/kubernetes-crd
 
@@ -9,11 +9,11 @@ use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Comes last of all middlewares, so that only what a Service was asked for has its header.
+/// The last middleware in the chain, so that only responses from a Service carry its header.
 const FROM_SERVICE: &str = "from-service";
 
-/// Middlewares that let nobody pass who has no credentials or comes from elsewhere, or that ask others. Requests stand for those that
-/// came over HTTPS.
+/// Middlewares that require credentials, restrict the source address or call other services. Test requests represent
+/// HTTPS requests.
 const LEFT_OUT: [&str; 9] = [
     "basicAuth",
     "digestAuth",
@@ -26,30 +26,30 @@ const LEFT_OUT: [&str; 9] = [
     "redirectScheme",
 ];
 
-/// What is known of a rule before anybody is asked.
+/// What is known about a rule before any request is sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Fate {
+pub enum RuleStatus {
     Served,
-    /// Traefik has no such route, and why.
+    /// Traefik would not create the route, with the reason.
     Refused(String),
-    /// It says nothing of the deployment what comes of a request, and why.
-    Unasked(String),
+    /// A request would prove nothing about the deployment, with the reason.
+    Untested(String),
 }
 
 /// One rule of an IngressRoute.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rule {
     pub route: Route,
-    pub fate: Fate,
+    pub status: RuleStatus,
     /// The names of its middlewares.
     pub middlewares: Vec<String>,
 }
 
-/// All rules, and what a Traefik is told to serve them.
+/// All rules, and the Traefik configuration that serves them.
 #[derive(Debug, Default)]
 pub struct Table {
     pub rules: Vec<Rule>,
-    /// Kinds of middlewares that are left out of it.
+    /// Kinds of middlewares omitted from the configuration.
     pub left_out: BTreeSet<String>,
     routers: Map<String, Value>,
     middlewares: Map<String, Value>,
@@ -59,12 +59,12 @@ pub struct Table {
 struct Reader<'a> {
     manifests: &'a Manifests<'a>,
     instance: &'a Instance,
-    /// Whether a pod runs in that namespace that the selector means.
+    /// Whether a running pod in the namespace matches the selector.
     is_running: &'a dyn Fn(&str, &Value) -> bool,
     table: Table,
 }
 
-/// `is_running` tells whether a pod runs in a namespace whose labels a Service selects.
+/// Builds the table. `is_running` returns whether a running pod in a namespace matches a Service's selector.
 pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(&str, &Value) -> bool) -> Table {
     let mut reader = Reader { manifests, instance, is_running, table: Table::default() };
     for route in manifests.of_kind("IngressRoute") {
@@ -78,7 +78,7 @@ pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(
 }
 
 impl Table {
-    /// The file for Traefik. JSON is YAML, too.
+    /// Traefik's configuration file. JSON is valid YAML.
     pub fn settings(&self) -> String {
         // Traefik refuses empty sections.
         let sections = [("routers", &self.routers), ("middlewares", &self.middlewares), ("services", &self.services)];
@@ -95,12 +95,12 @@ impl Reader<'_> {
         let (host, path) = example.clone().unwrap_or_default();
         let names = list(rule, "middlewares").filter_map(|it| it["name"].as_str());
         let middlewares: Vec<String> = names.map(str::to_owned).collect();
-        let (fate, backend) = match self.router(route, at, rule) {
-            Err(fate) => (fate, String::new()),
+        let (status, backend) = match self.router(route, at, rule) {
+            Err(status) => (status, String::new()),
             Ok(_) if example.is_none() => {
-                (Fate::Unasked(format!("`{matched}` asks for more than a host and a path")), String::new())
+                (RuleStatus::Untested(format!("`{matched}` matches on more than a host and a path")), String::new())
             }
-            Ok(address) => (Fate::Served, address),
+            Ok(address) => (RuleStatus::Served, address),
         };
         let route = Route {
             ingress: route.name().to_owned(),
@@ -115,13 +115,13 @@ impl Reader<'_> {
             is_tls: !route.object["spec"]["tls"].is_null(),
             pods: vec![],
         };
-        self.table.rules.push(Rule { route, fate, middlewares });
+        self.table.rules.push(Rule { route, status, middlewares });
     }
 
-    /// Adds a router, and returns the address to which it leads first.
-    fn router(&mut self, route: &Manifest, at: usize, rule: &Value) -> Result<String, Fate> {
+    /// Adds a router, and returns the address of its first backend.
+    fn router(&mut self, route: &Manifest, at: usize, rule: &Value) -> Result<String, RuleStatus> {
         let namespace = route.namespace();
-        self.instance.serves(route).map_err(Fate::Refused)?;
+        self.instance.serves(route).map_err(RuleStatus::Refused)?;
         let mut middlewares = Vec::new();
         for reference in list(rule, "middlewares") {
             middlewares.extend(self.middleware(namespace, reference, 0)?);
@@ -140,25 +140,28 @@ impl Reader<'_> {
         Ok(address)
     }
 
-    /// The namespace that a reference leads to.
-    fn namespace<'v>(&self, from: &'v str, reference: &'v Value) -> Result<&'v str, Fate> {
+    /// The namespace that a reference resolves to.
+    fn namespace<'v>(&self, from: &'v str, reference: &'v Value) -> Result<&'v str, RuleStatus> {
         let to = reference["namespace"].as_str().filter(|name| !name.is_empty()).unwrap_or(from);
         match to == from || self.instance.crosses_namespaces {
             true => Ok(to),
-            false => Err(Fate::Refused(format!("Traefik leads from {from} to {to} only with `allowCrossNamespace`"))),
+            false => {
+                Err(RuleStatus::Refused(format!("Traefik routes from {from} to {to} only with `allowCrossNamespace`")))
+            }
         }
     }
 
-    /// Adds a middleware with those that it is a chain of, and returns their names.
-    fn middleware(&mut self, from: &str, reference: &Value, depth: u8) -> Result<Vec<String>, Fate> {
+    /// Adds a middleware, expanding chains, and returns the added names.
+    fn middleware(&mut self, from: &str, reference: &Value, depth: u8) -> Result<Vec<String>, RuleStatus> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
         let is_it = |it: &&Manifest| (it.namespace(), it.name()) == (namespace, name) && self.instance.knows(it);
-        let found = self.manifests.of_kind("Middleware").find(is_it).filter(|_| depth < DEEPEST);
-        let found = found.ok_or_else(|| Fate::Refused(format!("there is no Middleware {name} in {namespace}")))?;
+        let found = self.manifests.of_kind("Middleware").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let found =
+            found.ok_or_else(|| RuleStatus::Refused(format!("there is no Middleware {name} in {namespace}")))?;
         if let Some(chain) = found.object["spec"].get("chain") {
             let parts = list(chain, "middlewares").map(|part| self.middleware(namespace, part, depth + 1));
-            return parts.collect::<Result<Vec<Vec<String>>, Fate>>().map(|parts| parts.concat());
+            return parts.collect::<Result<Vec<Vec<String>>, RuleStatus>>().map(|parts| parts.concat());
         }
         let spec = found.object["spec"].as_object().into_iter().flatten();
         let (left_out, kept): (Vec<_>, Vec<_>) = spec.partition(|(kind, _)| LEFT_OUT.contains(&kind.as_str()));
@@ -173,14 +176,14 @@ impl Reader<'_> {
         Ok(vec![key])
     }
 
-    /// Adds one of several Services by their weights, and returns its name and the address of the first one.
+    /// Adds a weighted service over the references, and returns its name and the first backend's address.
     fn choice<'v>(
         &mut self,
         name: &str,
         from: &str,
         references: impl Iterator<Item = &'v Value>,
         depth: u8,
-    ) -> Result<(String, String), Fate> {
+    ) -> Result<(String, String), RuleStatus> {
         let (mut weighted, mut first) = (Vec::new(), None);
         for reference in references {
             let (service, address) = self.service(from, reference, depth)?;
@@ -188,25 +191,25 @@ impl Reader<'_> {
             weighted.push(json!({"name": service, "weight": weight}));
             first = first.or(Some(address));
         }
-        let first = first.ok_or_else(|| Fate::Refused("it leads to no Service".to_owned()))?;
+        let first = first.ok_or_else(|| RuleStatus::Refused("it references no Service".to_owned()))?;
         self.table.services.insert(name.to_owned(), json!({"weighted": {"services": weighted}}));
         Ok((name.to_owned(), first))
     }
 
-    /// Adds what a reference leads to, and returns its name and its address.
-    fn service(&mut self, from: &str, reference: &Value, depth: u8) -> Result<(String, String), Fate> {
+    /// Adds the referenced service, and returns its name and address.
+    fn service(&mut self, from: &str, reference: &Value, depth: u8) -> Result<(String, String), RuleStatus> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
         if reference["kind"] == "TraefikService" {
             return self.traefik_service(namespace, name, depth + 1);
         }
-        let missing = || Fate::Refused(format!("there is no Service {name} in {namespace}"));
+        let missing = || RuleStatus::Refused(format!("there is no Service {name} in {namespace}"));
         let service = service_of(self.manifests, namespace, reference).ok_or_else(missing)?;
         let wanted = &reference["port"];
         let port = list(&service.object["spec"], "ports").find(|it| it["port"] == *wanted || it["name"] == *wanted);
         let port = port.and_then(|port| port["port"].as_u64());
         let port =
-            port.ok_or_else(|| Fate::Refused(format!("the Service {name} in {namespace} has no port {wanted}")))?;
+            port.ok_or_else(|| RuleStatus::Refused(format!("the Service {name} in {namespace} has no port {wanted}")))?;
         self.is_behind(service)?;
         let address = format!("{name}.{namespace}.svc:{port}");
         let scheme = reference["scheme"].as_str().unwrap_or(if port == 443 { "https" } else { "http" });
@@ -216,51 +219,52 @@ impl Reader<'_> {
         Ok((key, address))
     }
 
-    fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), Fate> {
+    fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), RuleStatus> {
         let is_it = |it: &&Manifest| (it.namespace(), it.name()) == (namespace, name) && self.instance.knows(it);
-        let found = self.manifests.of_kind("TraefikService").find(is_it).filter(|_| depth < DEEPEST);
-        let found = found.ok_or_else(|| Fate::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
+        let found = self.manifests.of_kind("TraefikService").find(is_it).filter(|_| depth < MAX_DEPTH);
+        let found =
+            found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
         let spec = &found.object["spec"];
         match &spec["mirroring"] {
             Value::Null => {
                 self.choice(&format!("{namespace}-{name}"), namespace, list(&spec["weighted"], "services"), depth)
             }
-            // Whoever gets copies answers nobody.
+            // Responses from mirrors are discarded.
             mirrored => self.service(namespace, mirrored, depth),
         }
     }
 
-    /// Whether the deployment itself has the pods to which a Service sends.
-    fn is_behind(&self, service: &Manifest) -> Result<(), Fate> {
+    /// Checks that the Service's backend pods are part of the deployment.
+    fn is_behind(&self, service: &Manifest) -> Result<(), RuleStatus> {
         let selector = &service.object["spec"]["selector"];
         if selector.as_object().is_none_or(Map::is_empty) {
-            return Err(Fate::Unasked(format!("the Service {} leads out of the deployment", service.name())));
+            return Err(RuleStatus::Untested(format!("the Service {} points outside the deployment", service.name())));
         }
         let selector = json!({"matchLabels": selector});
-        let makes = |object: &&&Manifest| {
+        let creates_pods = |object: &&&Manifest| {
             let labels = object.object["spec"]["template"]["metadata"]["labels"].as_object();
             let labels = labels.into_iter().flatten().filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
             object.namespace() == service.namespace() && selects(&selector, &labels.collect())
         };
-        let makers: Vec<&&Manifest> = self.manifests.all.iter().filter(makes).collect();
-        // Pods of custom resources are there where somebody has installed their controller.
-        match makers.first() {
-            Some(maker)
-                if makers.iter().all(|maker| maker.group().contains('.'))
+        let owners: Vec<&&Manifest> = self.manifests.all.iter().filter(creates_pods).collect();
+        // Pods of custom resources exist only if their controller is installed.
+        match owners.first() {
+            Some(owner)
+                if owners.iter().all(|owner| owner.group().contains('.'))
                     && !(self.is_running)(service.namespace(), &selector) =>
             {
-                let (kind, name) = (maker.kind(), maker.name());
-                Err(Fate::Unasked(format!("no controller here makes the pods of the {kind} {name}")))
+                let (kind, name) = (owner.kind(), owner.name());
+                Err(RuleStatus::Untested(format!("no installed controller creates the pods of the {kind} {name}")))
             }
             _ => Ok(()),
         }
     }
 }
 
-/// Middlewares and TraefikServices that refer to each other end here.
-const DEEPEST: u8 = 8;
+/// Recursion limit for Middlewares and TraefikServices that refer to each other.
+const MAX_DEPTH: u8 = 8;
 
-/// A host and a path for which a rule is. `None` where it asks for more than that.
+/// A host and a path that match a rule. `None` if the rule matches on anything else.
 fn example(rule: &str) -> Option<(Option<String>, String)> {
     let mut parts = rule.split('`');
     let (mut host, mut path) = (None, None);
@@ -273,7 +277,7 @@ fn example(rule: &str) -> Option<(Option<String>, String)> {
         match asks {
             "Host" => host = host.or(Some(value.to_owned())),
             "Path" | "PathPrefix" if !value.contains('{') => path = path.or(Some(value.to_owned())),
-            // Another value of the same.
+            // Another argument of the same matcher.
             "" => {}
             _ => return None,
         }
@@ -285,8 +289,8 @@ fn example(rule: &str) -> Option<(Option<String>, String)> {
 mod tests {
     use super::*;
 
-    /// Which namespaces have the Service and the Middleware, and what becomes of a rule of `edge`.
-    fn fate(of_service: &str, of_middleware: &str, crosses_namespaces: bool) -> (Fate, String) {
+    /// The status of a rule in `edge` and the configuration, given the namespaces of the Service and the Middleware.
+    fn status(of_service: &str, of_middleware: &str, crosses_namespaces: bool) -> (RuleStatus, String) {
         let route = json!({"match": "Host(`shop.example`)", "middlewares": [{"name": "limit"}],
             "services": [{"name": "web", "namespace": of_service, "port": "http"}]});
         let objects = [
@@ -300,26 +304,26 @@ mod tests {
         let manifests = Manifest::rendered(&objects);
         let instance = Instance { crosses_namespaces, ..Instance::default() };
         let table = read(&Manifests::of(&manifests), &instance, &|_, _| false);
-        (table.rules[0].fate.clone(), table.settings())
+        (table.rules[0].status.clone(), table.settings())
     }
 
     #[test]
-    fn a_route_leads_into_other_namespaces_only_where_that_is_allowed() {
-        let refused = |why: &str| Fate::Refused(why.to_owned());
+    fn cross_namespace_routes_need_allow_cross_namespace() {
+        let refused = |why: &str| RuleStatus::Refused(why.to_owned());
         for (service, middleware, crosses, expected) in [
-            ("edge", "edge", false, Fate::Served),
-            ("shop", "edge", true, Fate::Served),
-            ("shop", "edge", false, refused("Traefik leads from edge to shop only with `allowCrossNamespace`")),
+            ("edge", "edge", false, RuleStatus::Served),
+            ("shop", "edge", true, RuleStatus::Served),
+            ("shop", "edge", false, refused("Traefik routes from edge to shop only with `allowCrossNamespace`")),
             ("edge", "shop", true, refused("there is no Middleware limit in edge")),
         ] {
-            let (fate, settings) = fate(service, middleware, crosses);
-            assert_eq!(fate, expected);
-            assert_eq!(settings.contains("http://web."), expected == Fate::Served, "{settings}");
+            let (status, settings) = status(service, middleware, crosses);
+            assert_eq!(status, expected);
+            assert_eq!(settings.contains("http://web."), expected == RuleStatus::Served, "{settings}");
         }
     }
 
-    /// Settings for a route to a TraefikService with two Services, behind which a Rollout has its pods.
-    fn canary(is_running: bool) -> (Fate, String) {
+    /// Configuration for a route to a TraefikService with two Services that select a Rollout's pods.
+    fn canary(is_running: bool) -> (RuleStatus, String) {
         let service = |name: &str| json!({"kind": "Service", "metadata": {"name": name}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}});
         let weighted = json!([{"name": "stable", "port": 80, "weight": 9}, {"name": "canary", "port": 80}]);
         let route = json!({"match": "Host(`a.example`)", "services": [{"kind": "TraefikService", "name": "both"}]});
@@ -333,25 +337,28 @@ mod tests {
         ];
         let manifests = Manifest::rendered(&objects);
         let table = read(&Manifests::of(&manifests), &Instance::default(), &|_, _| is_running);
-        (table.rules[0].fate.clone(), table.settings())
+        (table.rules[0].status.clone(), table.settings())
     }
 
     #[test]
     fn weights_are_those_of_the_traefik_service() {
-        let (fate, settings) = canary(true);
+        let (status, settings) = canary(true);
         let settings: Value = serde_json::from_str(&settings).unwrap();
         let expected = json!([{"name": "default-stable-80", "weight": 9}, {"name": "default-canary-80", "weight": 1}]);
         assert_eq!(settings["http"]["services"]["default-both"]["weighted"]["services"], expected);
-        assert_eq!(fate, Fate::Served);
+        assert_eq!(status, RuleStatus::Served);
     }
 
     #[test]
-    fn nobody_is_asked_whose_pods_only_an_absent_controller_makes() {
-        assert_eq!(canary(false).0, Fate::Unasked("no controller here makes the pods of the Rollout web".to_owned()));
+    fn route_is_untested_if_the_controller_of_its_pods_is_missing() {
+        assert_eq!(
+            canary(false).0,
+            RuleStatus::Untested("no installed controller creates the pods of the Rollout web".to_owned())
+        );
     }
 
     #[test]
-    fn a_rule_has_an_example_where_it_asks_for_a_host_and_a_path() {
+    fn only_host_and_path_rules_have_an_example() {
         for (rule, expected) in [
             ("Host(`a.example`)", Some((Some("a.example"), "/"))),
             ("Host(`a.example`) && (PathPrefix(`/api`) || Path(`/x`))", Some((Some("a.example"), "/api"))),

@@ -1,4 +1,4 @@
-//! Tables: what policies make of a connection, rule by rule.
+//! Table tests of policy evaluation, rule by rule.
 
 use super::*;
 use serde_json::{Value, json};
@@ -21,12 +21,12 @@ fn policies(items: Vec<NetworkPolicy>) -> Policies {
 
 #[test]
 fn a_policy_acts_where_its_types_or_their_defaults_say() {
-    let everybody = json!({});
+    let all_pods = json!({});
     for (spec, ingress, egress) in [
-        (json!({"podSelector": everybody}), true, false),
-        (json!({"podSelector": everybody, "egress": [{}]}), true, true),
-        (json!({"podSelector": everybody, "egress": []}), true, false),
-        (json!({"podSelector": everybody, "policyTypes": ["Egress"]}), false, true),
+        (json!({"podSelector": all_pods}), true, false),
+        (json!({"podSelector": all_pods, "egress": [{}]}), true, true),
+        (json!({"podSelector": all_pods, "egress": []}), true, false),
+        (json!({"podSelector": all_pods, "policyTypes": ["Egress"]}), false, true),
     ] {
         let policy = policy("p", spec);
         assert_eq!(acts_on(&policy, Direction::Ingress), ingress, "{policy:?}");
@@ -59,7 +59,7 @@ fn both_ends_are_explained_by_the_policies_that_decide() {
     assert_eq!(explain(&api, &End::default(), 443).len(), 1, "policies select no end that is not a pod");
 }
 
-/// Whether one ingress rule lets somebody reach the pod `db` on a port.
+/// Whether one ingress rule lets a source reach the pod `db` on a port.
 fn rule_admits(rule: Value, from: &End, port: u16, protocol: Protocol) -> bool {
     let spec = json!({"podSelector": {}, "policyTypes": ["Ingress"], "ingress": [rule]});
     let effects = policies(vec![policy("p", spec)]).explain(from, &pod("shop", "db", "10.0.0.3"), port, protocol);
@@ -105,7 +105,7 @@ fn a_rule_admits_by_peer_and_port() {
 }
 
 #[test]
-fn of_an_address_that_is_rewritten_nothing_is_claimed() {
+fn effect_on_a_rewritten_address_is_unclear() {
     let to = json!([{"to": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]}]);
     let policies = policies(vec![policy("out", json!({"podSelector": {}, "policyTypes": ["Egress"], "egress": to}))]);
     let effects = policies.explain(&pod("shop", "api", "10.0.0.1"), &End::default(), 443, Protocol::Tcp);

@@ -1,4 +1,4 @@
-//! From replies of a store with mutual TLS to results.
+//! Turns the replies of a store with mutual TLS into check results.
 
 use super::Asked;
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
@@ -6,12 +6,12 @@ use gauntlet_core::finding::{NameNotCovered, NotObserved, PropertyDifference};
 use gauntlet_core::{Check, CheckResult, Finding};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whoever is served without a certificate of the right authority breaks the promise, whatever else was seen.
+/// Any client served without a certificate of the right authority breaks the promise, regardless of other results.
 pub(super) fn clients(check: &Check, asked: &[Asked]) -> CheckResult {
     judge(check, asked, |credentials| credentials != Credentials::Expired)
 }
 
-/// The same of those whose certificate has expired.
+/// Like `clients`, for clients with an expired certificate.
 pub(super) fn expired(check: &Check, asked: &[Asked]) -> CheckResult {
     judge(check, asked, |credentials| credentials == Credentials::Expired)
 }
@@ -43,27 +43,27 @@ pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
     }
 }
 
-/// What is not as promised.
+/// A deviation from the promise.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Difference {
-    /// A client that had to be refused.
+    /// A client was served that should have been refused.
     Served,
-    /// The server's certificate: why.
+    /// The server's certificate is not trusted, with the reason.
     NotTrusted(String),
 }
 
-/// What a reply says of a property.
+/// What a reply shows about a property.
 #[derive(Debug, PartialEq, Eq)]
 enum Seen {
     AsPromised,
     Different(Difference),
-    /// Nothing: the error, where there was one.
+    /// No conclusion, with the error if there was one.
     Nothing(Option<String>),
 }
 
 fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool) -> CheckResult {
     let (mut properties, mut unseen) = (BTreeSet::new(), BTreeMap::new());
-    // What is different, and the pods of which.
+    // Each difference, with the pods that show it.
     let mut found: BTreeMap<(String, Difference), Vec<&str>> = BTreeMap::new();
     for one in asked.iter().filter(|one| one.question.name.is_none() && concerns(one.question.credentials)) {
         let property = property(one);
@@ -79,7 +79,7 @@ fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool)
     }
     let properties: Vec<String> = properties.into_iter().collect();
     let differences: Vec<PropertyDifference> =
-        found.into_iter().map(|((property, difference), pods)| tell(property, &difference, &pods)).collect();
+        found.into_iter().map(|((property, difference), pods)| describe(property, &difference, &pods)).collect();
     match (differences.is_empty(), unseen.is_empty() && !properties.is_empty()) {
         (false, _) => check.broken(Finding::Conformance { properties, differences }),
         (true, true) => check.held(Finding::Conformance { properties, differences }),
@@ -111,7 +111,7 @@ fn seen(one: &Asked, serves_right_certificate: bool) -> Seen {
     }
 }
 
-/// What is looked at with a question.
+/// The name of the property that a probe tests.
 fn property(one: &Asked) -> String {
     let who = match one.question.credentials {
         Credentials::PlainText => "clients without TLS",
@@ -123,7 +123,7 @@ fn property(one: &Asked) -> String {
     format!("{who} on port {}", one.question.port)
 }
 
-fn tell(property: String, difference: &Difference, pods: &[&str]) -> PropertyDifference {
+fn describe(property: String, difference: &Difference, pods: &[&str]) -> PropertyDifference {
     let pods = pods.join(", ");
     let (expected, found) = match difference {
         Difference::Served => ("refused", format!("served by {pods}")),
@@ -210,7 +210,7 @@ mod tests {
                 asked("a", RightCertificate, served()),
                 asked("b", Expired, second),
                 asked("b", RightCertificate, control),
-                // Another check is about this one.
+                // A different check covers this one.
                 asked("b", PlainText, served()),
             ];
             assert_eq!(expired(&check(), &all).outcome, outcome, "{all:?}");
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_that_lack_a_name_are_told_with_what_they_cover() {
+    fn certificates_that_lack_a_name_are_reported_with_their_names() {
         let named = |reply| {
             let mut asked = asked("nats-1", RightCertificate, reply);
             asked.question.name = Some("nats-1.shop.svc".to_owned());

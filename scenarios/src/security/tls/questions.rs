@@ -1,4 +1,4 @@
-//! Who asks a pod of a store with mutual TLS, and on which ports.
+//! Which TLS clients probe a pod of a store with mutual TLS, and on which ports.
 
 use super::Promised;
 use gauntlet_cluster::mutual_tls::{Credentials, Protocol};
@@ -6,13 +6,13 @@ use gauntlet_core::contract::store::StoreKind;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// How far the bus of a Redis Cluster is from the port for clients, unless `cluster-port` says otherwise.
+/// Offset of the Redis Cluster bus port from the client port, unless `cluster-port` is set.
 const REDIS_BUS: u16 = 10_000;
 
 /// The port that NATS's documentation uses between servers.
 const NATS_ROUTES: u16 = 6222;
 
-/// One client of one port.
+/// One probe: a client with certain credentials on one port.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Question {
     pub port: u16,
@@ -20,16 +20,16 @@ pub(super) struct Question {
     pub credentials: Credentials,
     /// Whether mutual TLS is promised there. Elsewhere it is enough that the store is not served in plain text.
     pub is_promised: bool,
-    /// The name that the server's certificate has to cover. Without one the client does not look at names.
+    /// The name that the server's certificate must cover. `None` disables hostname verification.
     pub name: Option<String>,
 }
 
-/// Every client at the ports with mutual TLS, one for each name of the pod, and one without TLS at every other port that the
-/// pod declares.
+/// The probes for a pod: all credentials on the mutual TLS ports, one per DNS name of the pod, and a plain-text one on
+/// every other declared port.
 pub(super) fn questions(promised: Promised<'_>, pod: &Pod, have_expired: bool) -> Vec<Question> {
     let port = promised.store.port.value;
     let encrypted: Vec<(u16, Protocol)> =
-        [(port, promised.protocol)].into_iter().chain(port_of_members(promised, pod)).collect();
+        [(port, promised.protocol)].into_iter().chain(peer_port(promised, pod)).collect();
     let credentials = [
         Credentials::PlainText,
         Credentials::NoCertificate,
@@ -48,7 +48,7 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, have_expired: bool) -
             name: None,
         }));
     }
-    questions.extend(dialled(promised, &pod.name_any()).into_iter().map(|name| Question {
+    questions.extend(host_names(promised, &pod.name_any()).into_iter().map(|name| Question {
         port,
         protocol: promised.protocol,
         credentials: Credentials::RightCertificate,
@@ -66,9 +66,9 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, have_expired: bool) -
     questions
 }
 
-/// The port on which the members of a store speak with each other: by its name in the contract or in the pod, or else the
-/// usual one, whether or not anybody declares it.
-fn port_of_members(promised: Promised<'_>, pod: &Pod) -> Option<(u16, Protocol)> {
+/// The store's peer port: found by name in the contract or the pod, or else the default port, even if it is not
+/// declared.
+fn peer_port(promised: Promised<'_>, pod: &Pod) -> Option<(u16, Protocol)> {
     let (protocol, name, usual) = match promised.store.kind {
         StoreKind::RedisCluster { .. } => (Protocol::RedisBus, "bus", promised.store.port.value.checked_add(REDIS_BUS)),
         StoreKind::NatsJetstream { servers, .. } => {
@@ -90,9 +90,9 @@ fn tcp_ports(pod: &Pod) -> impl Iterator<Item = (&str, u16)> {
     ports.filter_map(|port| Some((port.name.as_deref().unwrap_or_default(), u16::try_from(port.container_port).ok()?)))
 }
 
-/// The names by which clients know a pod: its own, in the way in which the contract names pods of the store, and those of
-/// Services, which may lead to each of them.
-fn dialled(promised: Promised<'_>, pod: &str) -> Vec<String> {
+/// The host names that clients use for a pod: its own, in the contract's form for pods of the store, and those of
+/// Services, which may route to any pod.
+fn host_names(promised: Promised<'_>, pod: &str) -> Vec<String> {
     let workload = &promised.workload.name.value;
     let is_pod = |label: &str| {
         let ordinal = label.strip_prefix(workload.as_str()).and_then(|rest| rest.strip_prefix('-'));
@@ -133,7 +133,7 @@ mod tests {
     fn ports_with_mutual_tls_get_every_client_and_others_one_without_tls() {
         let contract = crate::systems::load("cordum").unwrap().contract;
         for (store, ports, expected) in [
-            // Five clients and one that looks at the name; five; one.
+            // Five credentials plus one hostname check; five; one.
             ("redis", [("redis", 6379), ("plain", 6380)], vec![(6379, 6), (16379, 5), (6380, 1)]),
             ("nats", [("client", 4222), ("monitor", 8222)], vec![(4222, 6), (6222, 5), (8222, 1)]),
         ] {
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn members_are_asked_on_their_own_port_whether_or_not_it_is_declared() {
+    fn peer_port_is_probed_even_if_undeclared() {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
         contract.workloads.iter_mut().for_each(|workload| workload.ports.clear());
         let none: &[(&str, u16)] = &[];
@@ -162,17 +162,17 @@ mod tests {
             ("nats", none, (6222, Protocol::NatsRoute)),
             ("nats", &[("client", 4222), ("cluster", 5222)], (5222, Protocol::NatsRoute)),
         ] {
-            assert_eq!(port_of_members(of(&contract, store), &pod("p", ports)), Some(expected), "{store}: {ports:?}");
+            assert_eq!(peer_port(of(&contract, store), &pod("p", ports)), Some(expected), "{store}: {ports:?}");
         }
     }
 
     #[test]
-    fn clients_know_a_pod_by_its_own_name_and_by_those_of_services() {
+    fn host_names_include_pod_and_service_names() {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
         let own = "cordum-nats-7.cordum-nats.cordum.svc";
-        assert_eq!(dialled(of(&contract, "nats"), "cordum-nats-7"), [own]);
+        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7"), [own]);
         let store = contract.stores.iter_mut().find(|store| store.name.value == "nats").unwrap();
         store.endpoints[0].value = "cordum-nats.cordum.svc:4222".to_owned();
-        assert_eq!(dialled(of(&contract, "nats"), "cordum-nats-7"), [own, "cordum-nats.cordum.svc"]);
+        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7"), [own, "cordum-nats.cordum.svc"]);
     }
 }

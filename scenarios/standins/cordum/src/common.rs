@@ -1,4 +1,4 @@
-//! What every stand-in needs: its end, its dependencies and its listeners.
+//! Shared by all stand-ins: shutdown, dependencies and listeners.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,15 +18,15 @@ use tokio_util::sync::CancellationToken;
 use crate::health::Health;
 use crate::metrics::Metrics;
 
-/// The stream of jobs and the stream of what became of them, with the subjects they take.
+/// The streams of jobs and of job results, with their subjects.
 pub const JOBS: (&str, &str) = ("CORDUM_JOBS", "job.>");
 pub const SYS: (&str, &str) = ("CORDUM_SYS", "sys.>");
 
-/// How often a dependency is looked after, and how long it may take to answer.
+/// How often a dependency is probed; the probe timeout is a multiple of this.
 const WATCH_PERIOD: Duration = Duration::from_secs(1);
 
-/// How long a handshake with Redis may take, TLS included, and how long an answer. A loaded machine is slow, and to
-/// break off and begin again makes it slower.
+/// Redis connect (including TLS) and response timeouts. Generous, because reconnecting makes a loaded machine slower
+/// still.
 const REDIS_CONNECT: Duration = Duration::from_secs(5);
 const REDIS_ANSWER: Duration = Duration::from_secs(3);
 
@@ -36,9 +36,9 @@ const NATS_ANSWER: Duration = Duration::from_secs(3);
 pub struct Common {
     /// This instance among its replicas.
     pub instance: String,
-    /// Told to end.
+    /// Cancelled on SIGTERM.
     pub shutdown: CancellationToken,
-    /// Time to stop serving: a while after `shutdown`, once no client is sent here any more.
+    /// Cancelled when serving must stop: a while after `shutdown`, once no client is routed here.
     pub stop: CancellationToken,
     pub health: Arc<Health>,
     pub metrics: Arc<Metrics>,
@@ -82,10 +82,10 @@ impl Common {
         }
     }
 
-    /// Reaches Redis and goes on watching it.
+    /// Connects to Redis and keeps probing it.
     ///
     /// # Errors
-    /// Not in time, or bad settings.
+    /// Timeout or invalid settings.
     pub async fn redis(&self) -> Result<(Link, RedisSettings)> {
         self.redis_as("redis").await
     }
@@ -111,10 +111,10 @@ impl Common {
         Ok((link, settings))
     }
 
-    /// Reaches NATS, makes sure that both streams are there, and goes on watching.
+    /// Connects to NATS, ensures that both streams exist, and keeps probing.
     ///
     /// # Errors
-    /// Not in time, or bad settings.
+    /// Timeout or invalid settings.
     pub async fn jetstream(&self, name: &str) -> Result<jetstream::Context> {
         let settings = NatsSettings::from_env(env)?;
         let js = lifecycle::reach("nats", self.startup, &self.shutdown, || async {
@@ -123,7 +123,7 @@ impl Common {
             for (stream, subject) in [JOBS, SYS] {
                 js.get_or_create_stream(settings.stream(stream, subject))
                     .await
-                    .with_context(|| format!("stream {stream} could neither be found nor made"))?;
+                    .with_context(|| format!("stream {stream} could not be found or created"))?;
             }
             Ok::<_, anyhow::Error>(js)
         })
@@ -139,7 +139,7 @@ impl Common {
         Ok(js)
     }
 
-    /// Asks again and again whether a dependency is usable, and tells the health report.
+    /// Probes a dependency periodically and updates the health report.
     pub fn watch<F>(&self, name: &'static str, mut ask: impl FnMut() -> F + Send + 'static)
     where
         F: Future<Output = Result<()>> + Send,
@@ -175,7 +175,7 @@ impl Common {
     }
 }
 
-/// A read that any node's owner must answer: usable, not merely alive.
+/// A read that shows that Redis is usable, not merely alive.
 async fn probe_redis(link: &mut Link) -> Result<()> {
     let config: Option<String> =
         redis::cmd("GET").arg("cfg:system:default").query_async(link).await.context("redis does not answer")?;

@@ -18,9 +18,9 @@ pub struct Pools {
 #[derive(Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Timeouts {
-    /// How long a job may go unacknowledged before JetStream hands it out again.
+    /// How long a job may go unacknowledged before JetStream redelivers it.
     pub dispatch_timeout_seconds: u64,
-    /// How long a job may run before the leader ends it as failed.
+    /// How long a job may run before the leader marks it as failed.
     pub running_timeout_seconds: u64,
     pub reconciler_interval_seconds: u64,
 }
@@ -46,7 +46,7 @@ pub struct Rule {
     pub decision: Decision,
 }
 
-/// The safety kernel's policy: the first rule that fits decides.
+/// The safety kernel's policy: the first matching rule decides.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
@@ -55,7 +55,7 @@ pub struct Policy {
 }
 
 impl Pools {
-    /// The pool of a topic; the longest pattern that fits wins.
+    /// The pool of a topic; the longest matching pattern wins.
     pub fn pool(&self, topic: &str) -> &str {
         self.topics
             .iter()
@@ -85,7 +85,7 @@ fn fits(pattern: &str, topic: &str) -> bool {
 /// Reads the file that `variable` names, or `/etc/cordum/<file>`. A missing file means defaults.
 ///
 /// # Errors
-/// A file that is there and cannot be read or understood.
+/// The file exists but cannot be read or parsed.
 pub fn read<T: DeserializeOwned + Default>(variable: &str, file: &str) -> Result<T> {
     let path = env(variable).unwrap_or_else(|| format!("/etc/cordum/{file}"));
     read_file(Path::new(&path))

@@ -1,4 +1,4 @@
-//! The context engine: there, healthy, and in touch with Redis.
+//! The context engine: only reports its health and stays connected to Redis.
 
 use anyhow::Result;
 use gauntlet_agent::lifecycle;

@@ -1,4 +1,4 @@
-//! The gateway: accepts jobs once JetStream has them, and tells how they stand.
+//! The gateway: accepts jobs once JetStream has stored them, and reports their state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::safety::SafetyClient;
 /// # Errors
 /// `API_KEY` missing, Redis or NATS out of reach, or a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
-    // Before anything else, so that a missing Secret is told at once.
+    // First, so that a missing Secret is reported immediately.
     let api_key = required("API_KEY")?;
     let (redis, settings) = common.redis().await?;
     let js = common.jetstream("cordum-api-gateway").await?;

@@ -1,8 +1,8 @@
 //! The gateway's HTTP interface.
 //!
-//! `POST /api/v1/jobs` takes `{"topic", "payload"}`; the job's id is the `Idempotency-Key` header or a new one, so
-//! that sending a request again cannot make a second job. 202 means that JetStream acknowledged the job; every other
-//! status means that nobody promised anything. `GET /api/v1/jobs/{id}` tells how a job stands.
+//! `POST /api/v1/jobs` takes `{"topic", "payload"}`; the job's id is the `Idempotency-Key` header or a new one, so that
+//! a retry cannot create a second job. 202 means that JetStream acknowledged the job; any other status guarantees
+//! nothing. `GET /api/v1/jobs/{id}` returns a job's state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ use crate::jobs::{Job, Jobs, State, now_ms};
 use crate::metrics::Metrics;
 use crate::safety::SafetyClient;
 
-/// How long noting a job in Redis may delay its acceptance; the scheduler notes it again.
+/// How long registering a job in Redis may delay its acceptance; the scheduler registers it again.
 const REGISTER: Duration = Duration::from_millis(200);
 
 /// How long to try to have a job acknowledged, and the pause between two attempts.
@@ -62,7 +62,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .with_state(gateway)
 }
 
-/// Lets holders of the key in, and counts every request.
+/// Checks the API key and counts every request.
 async fn guard(Shared(gateway): Shared<Arc<Gateway>>, request: Request, next: Next) -> Response {
     let path = request.extensions().get::<MatchedPath>().map_or("unmatched".to_owned(), |path| path.as_str().into());
     let method = request.method().to_string();
@@ -83,7 +83,7 @@ fn presents(headers: &HeaderMap, api_key: &str) -> bool {
     [text("x-api-key"), bearer].into_iter().flatten().any(|key| same(key.as_bytes(), api_key.as_bytes()))
 }
 
-/// Compares without telling by its duration where the difference is.
+/// Constant-time comparison.
 fn same(a: &[u8], b: &[u8]) -> bool {
     a.len() == b.len() && a.iter().zip(b).fold(0, |difference, (a, b)| difference | (a ^ b)) == 0
 }
@@ -133,7 +133,7 @@ fn is_topic(text: &str) -> bool {
 }
 
 impl Gateway {
-    /// Hands the job to JetStream. Gives false where the safety kernel denies it.
+    /// Publishes the job to JetStream. Returns false if the safety kernel denies it.
     async fn accept(&self, job: &Job) -> Result<bool> {
         let decision = self.safety.evaluate(&job.id, &job.topic).await?;
         let label = if decision.allowed { "allow" } else { "deny" };
@@ -142,9 +142,9 @@ impl Gateway {
             return Ok(false);
         }
         self.publish(job).await?;
-        // The job is safe. That Redis knows of it already is a courtesy to those who ask at once.
+        // The job is durable. Registering it in Redis only helps clients that query it immediately.
         if let Ok(Err(error)) = tokio::time::timeout(REGISTER, self.jobs.register(job)).await {
-            tracing::warn!("job {} is accepted, but not noted yet: {error:#}", job.id);
+            tracing::warn!("job {} is accepted, but not registered yet: {error:#}", job.id);
         }
         Ok(true)
     }

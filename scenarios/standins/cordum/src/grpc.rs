@@ -16,7 +16,7 @@ use tonic_health::server::{HealthReporter, health_reporter};
 use crate::common::Common;
 use crate::health::Health;
 
-/// How long open calls may take to finish after the end was announced; a health watch never does.
+/// How long open calls may take to finish after the server stops; a health watch never finishes.
 const FINISH: Duration = Duration::from_secs(3);
 
 /// Serves `grpc.health.v1.Health` and what `add` adds, until it is time to stop.
@@ -42,7 +42,7 @@ pub async fn serve(common: &Common, address: SocketAddr, add: impl FnOnce(Routes
     }
 }
 
-/// Says over gRPC what `/health` says over HTTP.
+/// Mirrors `/health` to the gRPC health service.
 async fn follow(health: Arc<Health>, reporter: HealthReporter) {
     let mut period = tokio::time::interval(Duration::from_millis(500));
     loop {

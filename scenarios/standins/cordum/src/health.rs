@@ -1,4 +1,4 @@
-//! What a stand-in says of itself.
+//! A stand-in's health report.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,7 +11,7 @@ use axum::{Json, Router};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-/// The state of every dependency. Healthy until one has been gone for longer than the grace.
+/// The state of every dependency. Healthy until one has been down for longer than the grace period.
 pub struct Health {
     grace: Duration,
     dependencies: Mutex<BTreeMap<&'static str, Dependency>>,
@@ -27,7 +27,7 @@ impl Health {
         Self { grace, dependencies: Mutex::default() }
     }
 
-    /// A dependency answered, or did not and why.
+    /// Records the result of a dependency probe.
     pub fn seen(&self, name: &'static str, outcome: Result<(), String>) {
         let mut dependencies = self.dependencies.lock().unwrap_or_else(PoisonError::into_inner);
         let dependency =
@@ -44,7 +44,7 @@ impl Health {
         dependency.error = outcome.err();
     }
 
-    /// Whether to be called healthy, and the details.
+    /// Whether the stand-in is healthy, and the details.
     pub fn report(&self) -> (bool, Value) {
         let dependencies = self.dependencies.lock().unwrap_or_else(PoisonError::into_inner);
         let gone = |dependency: &Dependency| dependency.error.is_some().then(|| dependency.usable_at.elapsed());

@@ -1,9 +1,9 @@
 //! A job and its state in Redis.
 //!
-//! Every key of a job carries the job's id as hash tag, so that one script on one node changes it atomically. An end
-//! is final: the script that ends a job does nothing to one that has ended. In a cluster the end is confirmed by a
-//! replica (`WAIT 1`) before the job's message is acknowledged, so that a failover cannot take back an end whose
-//! message is gone.
+//! Every key of a job carries the job's id as hash tag, so that one script on one node changes it atomically. A
+//! terminal state is final: the script that ends a job leaves a finished one unchanged. In a cluster a replica confirms
+//! the terminal state (`WAIT 1`) before the job's message is acknowledged, so that a failover cannot lose the state
+//! once the message is gone.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -19,10 +19,10 @@ pub const ENDED_SUBJECT: &str = "sys.job.ended";
 /// Jobs that run, by the time they began (milliseconds since the Unix epoch).
 pub const RUNNING_INDEX: &str = "cordum:jobs:running";
 
-/// How long a replica may take to have an end, in milliseconds, before the job is put off: it holds up other ends.
+/// `WAIT` timeout in milliseconds, after which the job is deferred. Short, because it blocks other jobs from ending.
 const CONFIRM_MS: u64 = 50;
 
-/// What JetStream carries.
+/// The job message in JetStream.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Job {
     pub id: String,
@@ -58,22 +58,22 @@ impl State {
     }
 }
 
-/// What anybody may ask of a job.
+/// A job's state as the API returns it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobView {
     pub id: String,
     pub state: String,
     /// Every transition in order: `STATE by INSTANCE at MILLISECONDS`.
     pub transitions: Vec<String>,
-    /// How many of them were ends.
+    /// Number of transitions to a terminal state.
     pub ends: u32,
     pub runs: Vec<JobRun>,
 }
 
-/// How an attempt to end a job came out.
+/// The result of an attempt to end a job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ended {
-    /// The state that the job is in now; of an earlier end, if there was one.
+    /// The job's current state; the earlier terminal state, if there was one.
     pub state: String,
     /// Whether this attempt ended it.
     pub by_us: bool,
@@ -88,15 +88,15 @@ pub fn now_ms() -> u64 {
 
 const IS_TERMINAL: &str = "local function terminal(s) return s == 'SUCCEEDED' or s == 'DENIED' or s == 'FAILED' end ";
 
-/// KEYS: job, log. ARGV: log entry. Gives the state.
+/// KEYS: job, log. ARGV: log entry. Returns the state.
 const BEGIN: &str = "local s = redis.call('HGET', KEYS[1], 'state') \
     if s and terminal(s) then return s end \
     redis.call('HSET', KEYS[1], 'state', 'RUNNING') \
     redis.call('RPUSH', KEYS[2], ARGV[1]) \
     return 'RUNNING'";
 
-/// KEYS: job, log. ARGV: state, log entry. Gives 1 or 0 for whether this ended the job, and the state. Writes in both
-/// cases, so that `WAIT` on the same connection speaks of the end.
+/// KEYS: job, log. ARGV: state, log entry. Returns 1 or 0 for whether this ended the job, and the state. Writes in both
+/// cases, so that `WAIT` on the same connection covers the terminal state.
 const END: &str = "local s = redis.call('HGET', KEYS[1], 'state') \
     if s and terminal(s) then redis.call('HINCRBY', KEYS[1], 'confirmations', 1) return {0, s} end \
     redis.call('HSET', KEYS[1], 'state', ARGV[1]) \
@@ -111,10 +111,10 @@ const UNLOCK: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis
 #[derive(Clone)]
 pub struct Jobs {
     link: Link,
-    /// `WAIT` holds up what follows it on its connection, so ends have one of their own.
+    /// A separate connection for ending jobs, because `WAIT` blocks its connection.
     ends: Link,
     instance: String,
-    /// How many replicas must have an end before it counts; none where there are none.
+    /// How many replicas must confirm a terminal state; 0 without replicas.
     replicas: u32,
 }
 
@@ -123,20 +123,20 @@ impl Jobs {
         Self { link, ends, instance: instance.into(), replicas }
     }
 
-    /// Notes a job that was accepted, unless more is known of it already.
+    /// Registers an accepted job, unless it already has a state.
     ///
     /// # Errors
-    /// Redis did not do it.
+    /// The Redis command failed.
     pub async fn register(&self, job: &Job) -> Result<()> {
         let mut pipeline = redis::pipe();
         pipeline.hset_nx(key(&job.id), "state", State::Pending.name()).hset_nx(key(&job.id), "topic", &job.topic);
         self.run(&job.id, pipeline).await.map(drop)
     }
 
-    /// Notes that the job begins. Gives its state: `RUNNING`, or how it had ended before.
+    /// Marks the job as started. Returns its state: `RUNNING`, or an earlier terminal state.
     ///
     /// # Errors
-    /// Redis did not do it, or it is unknown whether it did.
+    /// The Redis command failed or its outcome is unknown.
     pub async fn begin(&self, id: &str) -> Result<String> {
         let mut pipeline = redis::pipe();
         pipeline.cmd("EVAL").arg(format!("{IS_TERMINAL}{BEGIN}")).arg(2).arg(key(id)).arg(log_key(id));
@@ -155,10 +155,10 @@ impl Jobs {
         Ok(state)
     }
 
-    /// Notes that a run gives the job back without having ended it; the job's state stays as it is.
+    /// Logs that a run released the job without ending it; the job's state is unchanged.
     ///
     /// # Errors
-    /// Redis did not do it, or it is unknown whether it did: noting it again is safe.
+    /// The Redis command failed or its outcome is unknown; retrying is safe.
     pub async fn give_back(&self, id: &str) -> Result<()> {
         let mut pipeline = redis::pipe();
         pipeline.rpush(log_key(id), self.entry(State::Pending));
@@ -168,7 +168,7 @@ impl Jobs {
     /// Ends the job, unless it has ended.
     ///
     /// # Errors
-    /// Redis did not do it, or it is unknown whether it did: ending again is safe.
+    /// The Redis command failed or its outcome is unknown; retrying is safe.
     pub async fn end(&self, id: &str, state: State) -> Result<Ended> {
         let mut pipeline = redis::pipe();
         pipeline.cmd("EVAL").arg(format!("{IS_TERMINAL}{END}")).arg(2).arg(key(id)).arg(log_key(id));
@@ -177,18 +177,18 @@ impl Jobs {
         let ended = self.ends.clone().on_owner_of(&key(id), pipeline).await;
         let values = ended.with_context(|| format!("redis failed on the end of job {id}"))?;
         let [ended, replicas] = &values[..] else { bail!("redis gave {} answers to two commands", values.len()) };
-        let (by_us, state) = <(u32, String)>::from_redis_value_ref(ended).context("redis answered something else")?;
-        let replicas = u32::from_redis_value_ref(replicas).context("redis answered something else to WAIT")?;
+        let (by_us, state) = <(u32, String)>::from_redis_value_ref(ended).context("unexpected reply from redis")?;
+        let replicas = u32::from_redis_value_ref(replicas).context("unexpected reply from redis to WAIT")?;
         Ok(Ended { state, by_us: by_us == 1, confirmed: replicas >= self.replicas })
     }
 
-    /// Takes the job off the index of running ones; what stays on it by mistake is found by the leader.
+    /// Removes the job from the index of running jobs; the leader cleans up stale entries.
     ///
     /// # Errors
-    /// Redis did not do it.
+    /// The Redis command failed.
     pub async fn unlist(&self, id: &str) -> Result<()> {
         let mut link = self.link.clone();
-        redis::cmd("ZREM").arg(RUNNING_INDEX).arg(id).query_async::<()>(&mut link).await.context("not unlisted")
+        redis::cmd("ZREM").arg(RUNNING_INDEX).arg(id).query_async::<()>(&mut link).await.context("ZREM failed")
     }
 
     /// Ids of jobs that began before `before_ms` and are on the index of running ones.
@@ -201,7 +201,7 @@ impl Jobs {
         query.query_async(&mut self.link.clone()).await.context("the index of running jobs could not be read")
     }
 
-    /// Takes the job's lock for `ttl_ms`, so that no other scheduler runs it meanwhile. Gives whether it was free.
+    /// Takes the job's lock for `ttl_ms`, so that no other scheduler runs it meanwhile. Returns whether it was free.
     ///
     /// # Errors
     /// Redis did not answer.
@@ -213,14 +213,14 @@ impl Jobs {
         Ok(taken.is_some())
     }
 
-    /// Gives the lock back; one that is not given back runs out.
+    /// Releases the lock; an unreleased lock expires.
     ///
     /// # Errors
-    /// Redis did not do it.
+    /// The Redis command failed.
     pub async fn unlock(&self, id: &str) -> Result<()> {
         let mut query = redis::cmd("EVAL");
         query.arg(UNLOCK).arg(1).arg(lock_key(id)).arg(&self.instance);
-        query.query_async::<()>(&mut self.link.clone()).await.context("the job's lock could not be given back")
+        query.query_async::<()>(&mut self.link.clone()).await.context("the job's lock could not be released")
     }
 
     /// The job as Redis knows it.
@@ -245,7 +245,7 @@ impl Jobs {
     async fn first<T: FromRedisValue>(&self, id: &str, pipeline: redis::Pipeline) -> Result<T> {
         let values = self.run(id, pipeline).await?;
         let Some(value) = values.first() else { bail!("redis gave no answer") };
-        T::from_redis_value_ref(value).context("redis answered something else")
+        T::from_redis_value_ref(value).context("unexpected reply from redis")
     }
 
     async fn run(&self, id: &str, pipeline: redis::Pipeline) -> Result<Vec<Value>> {
@@ -253,13 +253,13 @@ impl Jobs {
     }
 }
 
-/// The runs that a job's log tells of. Whatever an instance notes after the beginning of a run closes it.
+/// The runs in a job's log. An instance's next entry after the start of a run closes that run.
 fn runs(log: &[String]) -> Vec<JobRun> {
     let mut runs: Vec<(&str, JobRun)> = Vec::new();
     for (place, entry) in log.iter().enumerate() {
         let mut words = entry.split(' ');
         let (Some(state), Some(instance), Some(at)) = (words.next(), words.nth(1), words.nth(1)) else { continue };
-        // An entry that is there twice was sent again, over another connection.
+        // A duplicate entry was resent over another connection.
         let Some(at_us) = at.parse::<u64>().ok().map(|ms| ms * 1000).filter(|_| !log[..place].contains(entry)) else {
             continue;
         };
@@ -295,7 +295,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_tells_of_runs_that_ended_gave_back_or_were_cut_off() {
+    fn log_yields_finished_released_and_interrupted_runs() {
         let run = |began_us, ended_us, given_back_us| JobRun { began_us, ended_us, given_back_us };
         for (log, expected) in [
             (&["DENIED by a at 1"][..], vec![]),

@@ -1,5 +1,5 @@
-//! One scheduler among its replicas leads: it holds a lock in Redis that runs out unless renewed, and ends the jobs
-//! that ran too long.
+//! Leader election among schedulers: the leader holds a Redis lock that expires unless renewed, and fails jobs that
+//! have timed out.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,21 +14,21 @@ use crate::worker::Worker;
 const LOCK: &str = "cordum:scheduler:leader";
 const LOCK_MS: u64 = 10_000;
 
-/// KEYS: lock. ARGV: owner, milliseconds. Takes the lock where it is free, renews it where it is ours.
+/// KEYS: lock. ARGV: owner, milliseconds. Takes the lock if it is free, renews it if the caller owns it.
 const LEAD: &str = "local owner = redis.call('GET', KEYS[1]) \
     if owner and owner ~= ARGV[1] then return 0 end \
     redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1";
 
 const RESIGN: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
-/// How often the leader looks, and how long a job may run.
+/// The leader's reconcile interval and the job timeout.
 #[derive(Clone, Copy)]
 pub struct Pace {
     pub reconcile: Duration,
     pub running: Duration,
 }
 
-/// Leads whenever it may, until told to end; then makes way at once.
+/// Competes for leadership until shutdown, then resigns immediately.
 pub async fn run(mut link: Link, worker: Arc<Worker>, pace: Pace, instance: String, shutdown: CancellationToken) {
     let mut period = tokio::time::interval(pace.reconcile.min(Duration::from_millis(LOCK_MS / 3)));
     let mut leading = false;
@@ -50,17 +50,17 @@ pub async fn run(mut link: Link, worker: Arc<Worker>, pace: Pace, instance: Stri
             Err(error) => Err(error),
         };
         if let Err(error) = done {
-            tracing::warn!("the leader's work is put off: {error:#}");
+            tracing::warn!("reconciliation is postponed: {error:#}");
         }
     }
-    // Best effort: a lock that is not given back runs out.
+    // Best effort: an unreleased lock expires.
     let _ = redis::cmd("EVAL").arg(RESIGN).arg(1).arg(LOCK).arg(&instance).query_async::<()>(&mut link).await;
 }
 
 async fn lead(link: &mut Link, instance: &str) -> Result<bool> {
     let mut query = redis::cmd("EVAL");
     query.arg(LEAD).arg(1).arg(LOCK).arg(instance).arg(LOCK_MS);
-    query.query_async(link).await.context("the leader's lock cannot be had")
+    query.query_async(link).await.context("cannot acquire the leader lock")
 }
 
 async fn reconcile(worker: &Worker, pace: Pace) -> Result<()> {
@@ -68,7 +68,7 @@ async fn reconcile(worker: &Worker, pace: Pace) -> Result<()> {
     for id in worker.jobs.running_since(before).await? {
         let ended = worker.end(&id, State::Failed).await.with_context(|| format!("job {id} ran too long"))?;
         if ended.by_us {
-            tracing::warn!("job {id} ran too long and is ended as failed");
+            tracing::warn!("job {id} ran too long and is marked as failed");
         }
     }
     Ok(())

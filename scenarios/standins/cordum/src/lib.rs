@@ -1,6 +1,6 @@
-//! Stand-ins for the six services of Cordum, whose images are not public: `PROGRAM standin SERVICE`. They do the real work of
-//! its path, so that an acknowledged job can be lost and the loss be seen, on the ports and with the metrics that its
-//! deployment document names. `scenarios/systems/cordum/system.yaml` says which image each of them stands in for.
+//! Stand-ins for the six services of Cordum, whose images are not public: `PROGRAM standin SERVICE`. They implement its
+//! job path for real, so that an acknowledged job can be lost and the loss detected, with the ports and metrics that
+//! its deployment document names. `scenarios/systems/cordum/system.yaml` says which image each of them stands in for.
 //!
 //! A system without such a crate uses the general listener (`gauntlet_agent::listener`).
 //!
@@ -9,13 +9,13 @@
 //! | `gateway` | 8080 gRPC health, 8081 HTTP `/health` `/api/v1/*`, 9092 `/metrics` | checks the API key, asks the safety kernel, answers 202 once JetStream acknowledged the job |
 //! | `scheduler` | 9090 `/metrics` `/health` | takes jobs from a durable consumer, asks the safety kernel, runs and ends each once; one leader reconciles |
 //! | `safety-kernel` | 50051 gRPC health and `cordum.safety.v1.SafetyKernel/Evaluate` | applies `safety.yaml` |
-//! | `workflow-engine` | 9093 HTTP `/health` `/metrics` | follows the ends of jobs |
-//! | `context-engine` | 50070 gRPC health | keeps in touch with Redis |
+//! | `workflow-engine` | 9093 HTTP `/health` `/metrics` | counts finished jobs |
+//! | `context-engine` | 50070 gRPC health | stays connected to Redis |
 //! | `dashboard` | 8080 HTTP `/`, `/api/*` proxied to the gateway | shows a page |
 //!
 //! | environment | used by | meaning (default) |
 //! |---|---|---|
-//! | `API_KEY` | gateway, dashboard | required; without it the process ends at once with exit code 1 |
+//! | `API_KEY` | gateway, dashboard | required; without it the process exits immediately with code 1 |
 //! | `NATS_URL`, `NATS_TLS_CA`, `_CERT`, `_KEY` | gateway, scheduler, workflow engine, safety kernel | servers, comma-separated (`nats://nats:4222`); PEM files |
 //! | `NATS_JS_REPLICAS` | gateway, scheduler, workflow engine | replicas of `CORDUM_JOBS` (`job.>`) and `CORDUM_SYS` (`sys.>`) (1) |
 //! | `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_PASSWORD`, `REDIS_TLS_CA`, `_CERT`, `_KEY` | all but dashboard | one server (`redis://redis:6379`), or a cluster |
@@ -24,17 +24,17 @@
 //! | `POOLS_FILE`, `TIMEOUTS_FILE`, `SAFETY_FILE` | scheduler, safety kernel | (`/etc/cordum/pools.yaml`, `timeouts.yaml`, `safety.yaml`) a missing file means defaults, a malformed one exit code 1 |
 //! | `JOB_DURATION_MS` | scheduler | how long the work of a job takes (20) |
 //! | `ANSWER_DELAY_MS` | gateway | how much longer each answer of its API takes (0) |
-//! | `HEALTH_GRACE_MS` | all | how long a dependency may be gone before health says so (60000) |
-//! | `STARTUP_DEADLINE_MS` | all | how long to try to reach what is needed, before ending with exit code 1 (60000) |
-//! | `STARTUP_DELAY_MS` | all | how long it takes before anything else happens (0) |
+//! | `HEALTH_GRACE_MS` | all | how long a dependency may be down before the health check fails (60000) |
+//! | `STARTUP_DEADLINE_MS` | all | how long to try to reach dependencies before exiting with code 1 (60000) |
+//! | `STARTUP_DELAY_MS` | all | delay before startup (0) |
 //! | `DRAIN_MS` | all | how long to go on serving after TERM (2000), and up to 6 s more while clients still connect |
 //! | `HTTP_ADDR`, `METRICS_ADDR`, `GRPC_ADDR` | all | listen elsewhere than on the documented ports |
 //!
-//! Ports open when everything needed was reached. `/health` serves as readiness and liveness at once, so it tells
-//! apart what each needs: it answers as long as the process lives, its body names the state of every dependency, and
-//! its status is 503 only when one has been gone for longer than the grace. A failover that restarted its clients
-//! would be worse than one that is waited for. On TERM a service goes on serving for `DRAIN_MS`, so that those who
-//! still route to it find it, then finishes what is under way. None of them writes to a file system.
+//! Ports open once all dependencies are reached. `/health` serves as both readiness and liveness probe: it responds as
+//! long as the process runs, its body gives the state of every dependency, and its status is 503 only when one has been
+//! down for longer than the grace period, so that a failover does not restart its clients. On SIGTERM a service keeps
+//! serving for `DRAIN_MS`, for clients that are still routed to it, then finishes the work in flight. None of them
+//! writes to a file system.
 
 mod common;
 mod config;
@@ -80,7 +80,7 @@ struct Cli {
 }
 
 /// The arguments after `standin`, if this program was started as `PROGRAM standin …`.
-pub fn asked() -> Option<Vec<OsString>> {
+pub fn standin_arguments() -> Option<Vec<OsString>> {
     let mut arguments = std::env::args_os().skip(1);
     (arguments.next()? == "standin").then(|| arguments.collect())
 }

@@ -14,7 +14,7 @@ use axum::routing::get;
 /// Upper bounds of the buckets of every histogram, in seconds.
 const BUCKETS: [f64; 11] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
 
-/// One family's label pairs, as they are written.
+/// The label pairs of one series, in exposition format.
 type Labels = String;
 
 #[derive(Default)]
@@ -43,7 +43,7 @@ impl Metrics {
         }
     }
 
-    /// Notes how long something took.
+    /// Records a duration.
     pub fn observe(&self, name: &'static str, labels: &[(&str, &str)], took: Duration) {
         let mut families = self.families.lock().unwrap_or_else(PoisonError::into_inner);
         if let Family::Histogram(series) = families.entry(name).or_insert_with(|| Family::Histogram(BTreeMap::new())) {
@@ -57,7 +57,7 @@ impl Metrics {
         }
     }
 
-    /// All of it, as scraped.
+    /// All metrics in the text exposition format.
     pub fn text(&self) -> String {
         let families = self.families.lock().unwrap_or_else(PoisonError::into_inner);
         let mut out = String::new();

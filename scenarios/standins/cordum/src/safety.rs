@@ -105,17 +105,17 @@ impl Service<http::Request<Body>> for Kernel {
     }
 }
 
-/// Asks the safety kernel. The connection is made when first needed and again when it broke.
+/// The safety kernel's client. It connects lazily and reconnects after a failure.
 #[derive(Clone)]
 pub struct SafetyClient {
     channel: Channel,
 }
 
 impl SafetyClient {
-    /// For the address in `SAFETY_KERNEL_ADDR`.
+    /// A client for the address in `SAFETY_KERNEL_ADDR`.
     ///
     /// # Errors
-    /// It is no address.
+    /// The address is invalid.
     pub fn from_env() -> Result<Self> {
         let address = env("SAFETY_KERNEL_ADDR").unwrap_or_else(|| "cordum-safety-kernel:50051".into());
         let endpoint = Endpoint::from_shared(format!("http://{address}"))

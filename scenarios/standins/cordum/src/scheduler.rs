@@ -68,7 +68,7 @@ fn timeouts_of(timeouts: &Timeouts) -> leader::Pace {
     }
 }
 
-/// Takes jobs until told to end; starts again after every break.
+/// Consumes jobs until shutdown; retries after every error.
 async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_wait: Duration) {
     let slots = Arc::new(Semaphore::new(AT_ONCE));
     let mut is_first = true;
@@ -84,7 +84,7 @@ async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_
             () = common.shutdown.cancelled() => break,
         };
         if let Err(error) = taken {
-            tracing::warn!("no jobs can be taken, trying again: {error:#}");
+            tracing::warn!("cannot consume jobs, retrying: {error:#}");
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
@@ -92,8 +92,8 @@ async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_
     let _ = tokio::time::timeout(Duration::from_secs(5), slots.acquire_many(AT_ONCE as u32)).await;
 }
 
-/// Gives a restore the time to bring back a consumer that is gone. Where a client creates it meanwhile, NATS 2.12 has two Raft groups for
-/// it ("detected consumer remapping"), and now and then it delivers nothing any more.
+/// Gives a restore time to bring back a missing consumer. If a client creates it meanwhile, NATS 2.12 has two Raft
+/// groups for it ("detected consumer remapping"), and it sometimes stops delivering.
 async fn await_restore(js: &jetstream::Context) -> Result<()> {
     let stream = js.get_stream_no_info(JOBS.0).await.context("the stream of jobs is not there")?;
     let Err(error) = stream.consumer_info(CONSUMER).await else { return Ok(()) };
@@ -114,7 +114,7 @@ async fn consumer(js: &jetstream::Context, ack_wait: Duration) -> Result<PullCon
         ..pull::Config::default()
     };
     let stream = js.get_stream_no_info(JOBS.0).await.context("the stream of jobs is not there")?;
-    stream.get_or_create_consumer(CONSUMER, config).await.context("no consumer could be made")
+    stream.get_or_create_consumer(CONSUMER, config).await.context("cannot create the consumer")
 }
 
 async fn take(js: &jetstream::Context, worker: &Arc<Worker>, slots: &Arc<Semaphore>, ack_wait: Duration) -> Result<()> {
@@ -126,7 +126,7 @@ async fn take(js: &jetstream::Context, worker: &Arc<Worker>, slots: &Arc<Semapho
         .heartbeat(Duration::from_secs(1))
         .messages()
         .await
-        .context("no jobs can be asked for")?;
+        .context("cannot pull jobs")?;
     while let Some(message) = messages.next().await {
         let message = message.context("the stream of jobs broke off")?;
         let slot = slots.clone().acquire_owned().await.context("the scheduler is closing")?;

@@ -1,4 +1,4 @@
-//! One job, from its message to its end.
+//! Processes one job, from its message to its terminal state.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,9 +14,9 @@ use crate::jobs::{ENDED_SUBJECT, Ended, Job, Jobs, State};
 use crate::metrics::Metrics;
 use crate::safety::SafetyClient;
 
-/// After how long a job that could not be finished is handed out again: doubled each time, up to the latter.
-const AGAIN: Duration = Duration::from_secs(1);
-const AGAIN_AT_MOST: Duration = Duration::from_secs(8);
+/// Redelivery delay of a job that could not be finished; it doubles each time, up to the maximum.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(8);
 
 pub struct Worker {
     pub jobs: Jobs,
@@ -26,13 +26,12 @@ pub struct Worker {
     pub metrics: Arc<Metrics>,
     /// How long the work of a job takes.
     pub work: Duration,
-    /// For how long a job is kept from other schedulers.
+    /// TTL of a job's lock.
     pub lock_ms: u64,
 }
 
 impl Worker {
-    /// Brings the job to its end and acknowledges its message, or has it handed out again. Whatever happens between,
-    /// doing it again is safe.
+    /// Finishes the job and acknowledges its message, or requests redelivery. Every step is safe to repeat.
     pub async fn handle(&self, message: jetstream::Message) {
         let job: Job = match serde_json::from_slice(&message.payload) {
             Ok(job) => job,
@@ -46,7 +45,7 @@ impl Worker {
             Ok(()) => acknowledge(&message, AckKind::Ack).await,
             Err(error) => {
                 tracing::warn!("job {} is handed back: {error:#}", job.id);
-                acknowledge(&message, AckKind::Nak(Some(put_off(&message)))).await;
+                acknowledge(&message, AckKind::Nak(Some(redelivery_delay(&message)))).await;
             }
         }
     }
@@ -58,20 +57,21 @@ impl Worker {
             self.give_back(&job.id).await;
         }
         if let Err(error) = self.jobs.unlock(&job.id).await {
-            tracing::warn!("the lock of job {} stays until it runs out: {error:#}", job.id);
+            tracing::warn!("the lock of job {} stays until it expires: {error:#}", job.id);
         }
         ended
     }
 
-    /// Notes that the run is over, while the job is kept from others. Without that, the next one would look like a second at the same time.
+    /// Logs the end of the run while the lock is still held. Otherwise the next run would look concurrent with this
+    /// one.
     async fn give_back(&self, id: &str) {
         let noted = async {
             while let Err(error) = self.jobs.give_back(id).await {
-                tracing::warn!("that job {id} is given back could not be noted, trying again: {error:#}");
-                tokio::time::sleep(AGAIN).await;
+                tracing::warn!("cannot record the release of job {id}, retrying: {error:#}");
+                tokio::time::sleep(RETRY_DELAY).await;
             }
         };
-        // Later than that others may have it anyway.
+        // After that the lock has expired anyway.
         let _ = tokio::time::timeout(Duration::from_millis(self.lock_ms), noted).await;
     }
 
@@ -81,8 +81,8 @@ impl Worker {
         let state = if !decision.allowed {
             State::Denied
         } else if State::is_terminal(&self.jobs.begin(&job.id).await?) {
-            // It ended before, and its message was not acknowledged: only the end is left to be told. The state given
-            // to `end` does not replace the one that is there.
+            // The job finished earlier, but its message was not acknowledged: only the announcement is left. The state
+            // passed to `end` does not replace the stored one.
             State::Succeeded
         } else {
             let labels = [("pool", self.pools.pool(&job.topic)), ("type", &*job.topic)];
@@ -97,15 +97,15 @@ impl Worker {
         Ok(())
     }
 
-    /// Ends the job, makes sure that the end stays, and tells of it once.
+    /// Ends the job, waits for a replica to confirm the state, and publishes it once.
     ///
     /// # Errors
-    /// One of the three is not certain; doing it again is safe.
+    /// One of the three steps may have failed; retrying is safe.
     pub async fn end(&self, id: &str, state: State) -> Result<Ended> {
         let ended = self.jobs.end(id, state).await?;
-        ensure!(ended.confirmed, "no replica has its end yet");
+        ensure!(ended.confirmed, "no replica has confirmed its terminal state yet");
         let body = serde_json::to_vec(&json!({"id": id, "state": ended.state})).context("not JSON")?;
-        // The id makes the second telling of one end a duplicate, which JetStream drops.
+        // The message id makes a second publish a duplicate, which JetStream drops.
         let message = PublishMessage::build().payload(body.into()).message_id(format!("{id}.ended"));
         let ack = self.js.send_publish(ENDED_SUBJECT, message).await.context("its end could not be published")?;
         stored(ack.await.context("JetStream did not acknowledge its end")?)?;
@@ -114,14 +114,14 @@ impl Worker {
     }
 }
 
-fn put_off(message: &jetstream::Message) -> Duration {
+fn redelivery_delay(message: &jetstream::Message) -> Duration {
     let delivered = message.info().map_or(1, |info| info.delivered);
     let doublings = u32::try_from(delivered - 1).unwrap_or(0).min(3);
-    (AGAIN * 2_u32.pow(doublings)).min(AGAIN_AT_MOST)
+    (RETRY_DELAY * 2_u32.pow(doublings)).min(MAX_RETRY_DELAY)
 }
 
 async fn acknowledge(message: &jetstream::Message, kind: AckKind) {
-    // One that is lost brings the message again, which is safe.
+    // A lost acknowledgement causes a redelivery, which is safe.
     if let Err(error) = message.ack_with(kind).await {
         tracing::warn!("an acknowledgement could not be sent: {error}");
     }

@@ -1,4 +1,4 @@
-//! The workflow engine: follows the ends of jobs and counts them.
+//! The workflow engine: consumes job completion events and counts them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +32,7 @@ async fn follow(js: jetstream::Context, metrics: Arc<Metrics>, shutdown: Cancell
             () = shutdown.cancelled() => return,
         };
         if let Err(error) = followed {
-            tracing::warn!("the ends of jobs cannot be followed, trying again: {error:#}");
+            tracing::warn!("cannot consume job completion events, retrying: {error:#}");
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -48,13 +48,13 @@ async fn count_ends(js: &jetstream::Context, metrics: &Metrics) -> Result<()> {
         ..pull::Config::default()
     };
     let stream = js.get_stream_no_info(SYS.0).await.context("the stream of events is not there")?;
-    let consumer = stream.get_or_create_consumer(name, config).await.context("no consumer could be made")?;
-    let mut messages = consumer.messages().await.context("no messages can be asked for")?;
+    let consumer = stream.get_or_create_consumer(name, config).await.context("cannot create the consumer")?;
+    let mut messages = consumer.messages().await.context("cannot pull messages")?;
     while let Some(message) = messages.next().await {
         let message = message.context("the stream of events broke off")?;
         metrics.count("cordum_workflow_job_ends_total", &[]);
         if let Err(error) = message.ack().await {
-            tracing::warn!("an event could not be acknowledged and will come again: {error}");
+            tracing::warn!("an event could not be acknowledged and will be redelivered: {error}");
         }
     }
     Ok(())

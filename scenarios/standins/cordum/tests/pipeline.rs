@@ -19,7 +19,7 @@ struct Cordum {
     env: Vec<(String, String)>,
     schedulers: Vec<Process>,
     others: Vec<Process>,
-    /// Where each listens, by name and variable.
+    /// Listening ports, by process name and variable.
     ports: BTreeMap<String, u16>,
     /// Last, so that the logs are still there when the processes end.
     folder: TempDir,
@@ -43,7 +43,7 @@ impl Cordum {
         cordum
     }
 
-    /// What a client of jobs is told of the gateway.
+    /// The gateway settings for a job client.
     fn pipeline(&self) -> serde_json::Value {
         let jobs = format!("http://127.0.0.1:{}/api/v1/jobs", self.ports["gateway HTTP_ADDR"]);
         json!({"status_url": format!("{jobs}/{{id}}"), "submit_url": jobs})
@@ -173,7 +173,7 @@ fn http_client() -> reqwest::Client {
     reqwest::Client::builder().no_proxy().build().unwrap()
 }
 
-/// The state in which a new job ends that is handed to this port.
+/// Submits a job to this port and returns its last state.
 async fn job_through(port: u16) -> Result<String, reqwest::Error> {
     let url = format!("http://127.0.0.1:{port}/api/v1/jobs");
     let client = http_client();
@@ -256,11 +256,11 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
     });
 }
 
-fn unknown_service_is_a_bad_command_line_that_names_the_one_meant() {
+fn unknown_service_is_a_usage_error_with_a_suggestion() {
     let output = std::process::Command::new(PROGRAM).args(["standin", "gatway"]).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains("gateway"), "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains("gateway"), "{stderr}");
 }
 
 live_test::main_of_waiting_tests![
@@ -272,5 +272,5 @@ live_test::main_of_waiting_tests![
     gateway_without_key_ends_at_once_and_says_why,
     scheduler_that_cannot_reach_redis_ends_and_says_why,
     dashboard_starts_where_there_are_no_certificate_authorities,
-    unknown_service_is_a_bad_command_line_that_names_the_one_meant,
+    unknown_service_is_a_usage_error_with_a_suggestion,
 ];
