@@ -1,5 +1,6 @@
-//! Links unoptimised programs to a fixed address. Pods start this program for every question to a client, and as a position-independent
-//! executable it first writes half a million addresses into its own memory. Optimised programs have few, and stay position-independent.
+//! Links unoptimised builds as non-PIE. Pods start this program for every request to a client, and a
+//! position-independent executable first applies half a million relocations. Optimised builds have few, and stay
+//! position-independent.
 
 fn main() {
     println!("cargo::rerun-if-changed=Cargo.toml");

@@ -1,4 +1,4 @@
-//! How words reach the person reading, and how much is logged.
+//! Console output and logging.
 
 use gauntlet_core::event::{Event, Record, Stage};
 use gauntlet_core::{Error, Redactor};
@@ -7,17 +7,17 @@ use std::fmt::Display;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::sync::OnceLock;
 
-/// Knows the secrets of the run that is under way.
-static OF_THE_RUN: OnceLock<Redactor> = OnceLock::new();
+/// Redacts the secrets of the current run.
+static RUN_REDACTOR: OnceLock<Redactor> = OnceLock::new();
 
-/// From now on errors and logs pass this redactor, which goes on learning.
+/// Passes all later errors and logs through this redactor, which may still learn more secrets.
 pub fn redact_with(redactor: Redactor) {
     // There is one run in a process.
-    let _ = OF_THE_RUN.set(redactor);
+    let _ = RUN_REDACTOR.set(redactor);
 }
 
 fn redactor() -> Redactor {
-    OF_THE_RUN.get().cloned().unwrap_or_default()
+    RUN_REDACTOR.get().cloned().unwrap_or_default()
 }
 
 /// Prints a line on standard output. A closed pipe is not an error, e.g. when piped to `head`.
@@ -28,17 +28,16 @@ pub fn say(line: impl Display) {
     }
 }
 
-/// Message lines, then each hint on a line of its own, on standard error. Programs whose words it repeats may have said
-/// what must not be told.
-pub fn report(trouble: &Error) {
+/// Prints the message and then each hint to stderr. Both are redacted, since they may quote output of other programs.
+pub fn report(error: &Error) {
     let redactor = redactor();
-    eprintln!("error: {}", redactor.text(&trouble.message));
-    for hint in &trouble.hints {
+    eprintln!("error: {}", redactor.text(&error.message));
+    for hint in &error.hints {
         eprintln!("hint: {}", redactor.text(hint));
     }
 }
 
-/// Writes an error as the event of a run that did not begin, or could not end, for programs that read the events of a run.
+/// Writes an error as an event, for programs that read the events of a run that could not start or finish.
 pub fn stream(error: &Error) {
     let redactor = redactor();
     let hints = error.hints.iter().map(|hint| redactor.text(hint)).collect();
@@ -48,7 +47,7 @@ pub fn stream(error: &Error) {
     }
 }
 
-/// Logs of the libraries, on standard error: warnings, or everything of ours when verbose. `RUST_LOG` overrides it.
+/// Sets up logging to stderr: errors only, or warnings and Gauntlet's debug logs when verbose. `RUST_LOG` overrides it.
 pub fn init_logging(verbose: bool) {
     let default = if verbose {
         "warn,gauntlet_engine=debug,gauntlet_cluster=debug"
@@ -60,7 +59,7 @@ pub fn init_logging(verbose: bool) {
     tracing_subscriber::fmt().with_env_filter(filter).with_writer(|| Redacted(std::io::stderr())).init();
 }
 
-/// Writes what may be told. A line of the log comes in one piece.
+/// A writer that redacts secrets. Each log line arrives in a single write.
 struct Redacted<W>(W);
 
 impl<W: Write> Write for Redacted<W> {
@@ -74,7 +73,7 @@ impl<W: Write> Write for Redacted<W> {
     }
 }
 
-/// Whether a person watches standard error.
+/// Whether stderr is an interactive terminal outside CI.
 pub fn is_watched() -> bool {
     std::io::stderr().is_terminal() && std::env::var_os("CI").is_none()
 }

@@ -1,4 +1,4 @@
-//! Ctrl-C, the signal by which others ask a program to end, and the one that tells that its terminal is gone.
+//! Handles SIGINT (Ctrl-C), SIGTERM and SIGHUP.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -6,7 +6,8 @@ use std::io::Write;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-/// A token that is cancelled by the first SIGINT, SIGTERM or SIGHUP. Later ones change nothing: cleaning up goes on.
+/// A token that is cancelled by the first SIGINT, SIGTERM or SIGHUP. Later signals are ignored, so that cleanup
+/// continues.
 ///
 /// # Errors
 /// The signals cannot be caught.
@@ -23,10 +24,10 @@ pub fn token() -> Result<CancellationToken, Error> {
             _ = terminate.recv() => {}
             _ = hang_up.recv() => {}
         }
-        // Nobody may be there to read it.
+        // The terminal may be closed.
         let _ = writeln!(std::io::stderr(), "interrupted: cleaning up");
         cancelled.cancel();
-        // Goes on catching them, since the default action would end the program in the middle of cleaning up.
+        // Keep catching signals, since the default action would terminate the program during cleanup.
         loop {
             tokio::select! {
                 _ = interrupt.recv() => {}
@@ -45,7 +46,7 @@ mod tests {
     use std::time::Duration;
 
     #[tokio::test]
-    async fn a_terminal_that_is_gone_interrupts_like_everything_else() {
+    async fn sighup_cancels_the_token() {
         let token = token().unwrap();
         raise(Signal::SIGHUP).unwrap();
         assert!(tokio::time::timeout(Duration::from_secs(10), token.cancelled()).await.is_ok());

@@ -2,7 +2,7 @@
 //!
 //! - `cli`: the command line; `commands`: one module per subcommand
 //! - `deployment`: what is deployed: a system with a contract, or manifests without one
-//! - `console`: how errors reach the person reading
+//! - `console`: error output and logging
 //! - `interrupt`: Ctrl-C
 //!
 //! The same program is the server of the embedded cluster, and in its pods the agent and the stand-ins.
@@ -17,31 +17,31 @@ use gauntlet_core::ExitCode;
 
 fn main() -> std::process::ExitCode {
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::asked() {
+    if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return gauntlet_agent::dispatch(arguments);
     }
-    if let Some(arguments) = cordum_standins::asked() {
+    if let Some(arguments) = cordum_standins::standin_arguments() {
         return cordum_standins::dispatch(arguments);
     }
     match cli::parse().and_then(start) {
         Ok(exit) => std::process::ExitCode::from(exit.code()),
-        Err(trouble) => {
-            console::report(&trouble);
-            std::process::ExitCode::from(trouble.exit_code().code())
+        Err(error) => {
+            console::report(&error);
+            std::process::ExitCode::from(error.exit_code().code())
         }
     }
 }
 
 fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_core::Error> {
     console::init_logging(cli.verbose);
-    // Fails only when a provider is installed already, which is as well.
+    // Fails only if a provider is installed already, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()
         .map_err(|error| gauntlet_core::Error::harness(format!("cannot start: {error}")))?;
     let exit = runtime.block_on(commands::dispatch(cli));
-    // A blocked thread (a read of standard input, say) must not keep the program from ending.
+    // A blocked thread (e.g. reading stdin) must not keep the program from exiting.
     runtime.shutdown_background();
     exit
 }

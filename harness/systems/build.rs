@@ -1,4 +1,4 @@
-//! Lists the files of `scenarios/systems`, so that the program has them inside: `[("cordum/system.yaml", b"…"), …]`.
+//! Lists the files of `scenarios/systems` for embedding in the binary: `[("cordum/system.yaml", b"…"), …]`.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/systems").canonicalize()?;
-    // Of a folder cargo watches everything below it.
+    // Cargo watches a folder recursively.
     println!("cargo:rerun-if-changed={}", root.display());
     let mut list = String::from("&[\n");
     for file in files(&root)? {

@@ -1,25 +1,25 @@
-//! The agent's image is really built where Docker's engine is present, on a base made from Debian's packages where no
-//! registry is reachable; and the program in it starts as it will in a pod.
+//! Builds the agent's image with Docker and checks that its program starts as it would in a pod. If no registry is
+//! reachable, the base image is built from Debian's packages.
 
 use gauntlet_cluster::host;
 use gauntlet_cluster::provider::kind::load;
 use std::path::Path;
 use std::process::{Command, Output};
 
-/// Images of this test by a label that no run has.
+/// The run label of this test's images; no real run has it.
 const RUN: &str = "test-of-the-agent-image";
 
 const PULLED: &str = "debian:12-slim";
 const MADE: &str = "gauntlet-test/base:made";
 
-/// What is beside the program: a C library and `nft`, not a distribution.
+/// Size allowed besides the program: a C library and `nft`, not a distribution.
 const LIBRARIES: u64 = 20 << 20;
 
 fn docker(arguments: &[&str]) -> Output {
     Command::new("docker").args(arguments).output().expect("docker starts")
 }
 
-fn said(output: &Output) -> String {
+fn stdout_of(output: &Output) -> String {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
@@ -56,13 +56,13 @@ impl Drop for Base {
     }
 }
 
-/// Installs it where it is lacking.
+/// Whether debootstrap is available, after installing it if it is missing.
 fn has_debootstrap() -> bool {
     let is_there = || Command::new("debootstrap").arg("--version").output().is_ok();
     if !is_there() {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        if let Err(trouble) = runtime.block_on(host::apt::install(&["debootstrap"])) {
-            eprintln!("{trouble}");
+        if let Err(error) = runtime.block_on(host::apt::install(&["debootstrap"])) {
+            eprintln!("{error}");
         }
     }
     is_there()
@@ -81,20 +81,20 @@ fn make_base() -> bool {
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stdout));
     let script = format!("tar --create --directory '{}' . | docker import - {MADE}", folder.path().display());
     let imported = Command::new("sh").args(["-c", &script]).output().expect("sh starts");
-    said(&imported);
+    stdout_of(&imported);
     true
 }
 
-/// How large a program is without what only a debugger wants.
+/// The size of a program without debug symbols.
 fn stripped_size(program: &Path, folder: &Path) -> u64 {
     let copy = folder.join("stripped");
     let strip =
         Command::new("strip").arg("-o").arg(&copy).arg(program).output().expect("strip starts: binutils has it");
-    said(&strip);
+    stdout_of(&strip);
     std::fs::metadata(copy).unwrap().len()
 }
 
-/// Removes what was built, whatever the test comes to.
+/// Removes the built images on drop, even if the test fails.
 struct Built;
 
 impl Drop for Built {
@@ -104,7 +104,7 @@ impl Drop for Built {
     }
 }
 
-fn the_agents_image_is_built_and_small_and_its_program_starts_as_nobody() {
+fn the_agents_image_is_small_and_runs_as_non_root() {
     live_test::only_when_asked();
     require_docker();
     let base = Base::get().unwrap_or_else(|| live_test::ignore("needs debootstrap, or a registry that is reachable"));
@@ -116,39 +116,37 @@ fn the_agents_image_is_built_and_small_and_its_program_starts_as_nobody() {
     let build = load::build(Path::new("docker"), &context, program, tag, base.name, RUN);
     runtime.block_on(build).expect("the image is built");
 
-    let inspect = |format: &str| said(&docker(&["image", "inspect", "--format", format, tag]));
+    let inspect = |format: &str| stdout_of(&docker(&["image", "inspect", "--format", format, tag]));
     assert_eq!(inspect("{{.Config.User}}"), "65532:65532");
     let size: u64 = inspect("{{.Size}}").parse().unwrap();
     let stripped = stripped_size(program, folder.path());
-    assert!(size < stripped + LIBRARIES, "{size} bytes for a program of {stripped} without what a debugger wants");
+    assert!(size < stripped + LIBRARIES, "{size} bytes for a program of {stripped} without debug symbols");
 
     let pod = ["run", "--rm", "--network", "none", "--read-only", "--cap-drop", "ALL", tag];
-    let help = said(&docker(&[&pod[..], &["--help"]].concat()));
+    let help = stdout_of(&docker(&[&pod[..], &["--help"]].concat()));
     assert!(help.contains("workload"), "{help}");
-    let probed = said(&docker(&[&pod[..], &["probe", "--help"]].concat()));
+    let probed = stdout_of(&docker(&[&pod[..], &["probe", "--help"]].concat()));
     assert!(probed.contains("probe"), "{probed}");
 
-    let nft = said(&docker(&["run", "--rm", "--network", "none", "--entrypoint", "/usr/sbin/nft", tag, "--version"]));
+    let nft =
+        stdout_of(&docker(&["run", "--rm", "--network", "none", "--entrypoint", "/usr/sbin/nft", tag, "--version"]));
     assert!(nft.starts_with("nftables"), "{nft}");
 
     drop(built);
     let filter = format!("label=gauntlet.test/run={RUN}");
-    assert_eq!(said(&docker(&["image", "ls", "--all", "--quiet", "--filter", &filter])), "", "images are left");
+    assert_eq!(stdout_of(&docker(&["image", "ls", "--all", "--quiet", "--filter", &filter])), "", "images are left");
 }
 
-fn a_base_that_cannot_be_had_is_told_with_what_to_do() {
+fn a_missing_base_image_is_reported_with_a_hint() {
     require_docker();
     let folder = tempfile::tempdir().expect("a temporary folder");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let no_base = "gauntlet-test/no-such-base:none";
     let program = Path::new(env!("CARGO_BIN_EXE_gauntlet"));
     let build = load::build(Path::new("docker"), folder.path(), program, "gauntlet-test/agent:none", no_base, RUN);
-    let trouble = runtime.block_on(build).expect_err("there is no such base");
-    assert!(trouble.message.contains("cannot build the agent's image"), "{trouble}");
-    assert!(trouble.hints.iter().any(|hint| hint.contains("--agent-base")), "{:?}", trouble.hints);
+    let error = runtime.block_on(build).expect_err("there is no such base");
+    assert!(error.message.contains("cannot build the agent's image"), "{error}");
+    assert!(error.hints.iter().any(|hint| hint.contains("--agent-base")), "{:?}", error.hints);
 }
 
-live_test::main![
-    the_agents_image_is_built_and_small_and_its_program_starts_as_nobody,
-    a_base_that_cannot_be_had_is_told_with_what_to_do,
-];
+live_test::main![the_agents_image_is_small_and_runs_as_non_root, a_missing_base_image_is_reported_with_a_hint,];

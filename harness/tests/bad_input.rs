@@ -1,15 +1,15 @@
-//! Bad input: one clear error with what to do next, exit code 2, and nothing left behind.
+//! Invalid input: one clear error with what to do next, exit code 2, and nothing left behind.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
 
 use support::{Ended, Place};
 
-/// It ended with 2, said this, and left neither a report nor any state of a cluster.
+/// Asserts exit code 2, these messages on stderr, and that no report or cluster state is left.
 fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
     assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
     for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} was not said:\n{}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
     }
     assert!(!place.path("reports").exists(), "a report was begun");
     let clusters = std::fs::read_dir(place.path("state/clusters")).map_or(0, Iterator::count);
@@ -58,7 +58,7 @@ fn manifests_without_a_contract_have_no_overlays_and_must_be_objects() {
     let place = Place::new();
     std::fs::write(place.path("shop.yaml"), "a: 1\n").unwrap();
     let file = place.path("shop.yaml").display().to_string();
-    assert_refused(&place, &place.gauntlet(&["run", &file]), &["document 1 is no Kubernetes object"]);
+    assert_refused(&place, &place.gauntlet(&["run", &file]), &["document 1 is not a Kubernetes object"]);
     let says = ["--overlay is for systems with a contract", "hint: name the folder of the overlay itself"];
     assert_refused(&place, &place.gauntlet(&["run", &file, "--overlay", "production"]), &says);
 }
@@ -108,9 +108,9 @@ fn a_provider_that_cannot_be_used_says_why() {
     refused(&existing, &["--parallel must be 1 with --cluster kubeconfig"]);
 }
 
-/// Whoever connects is kept waiting: the kernel completes the connection, and nobody takes it.
+/// Clients hang: the kernel completes the connection, but it is never accepted.
 #[test]
-fn an_api_server_that_is_silent_is_told_within_ten_seconds() {
+fn a_silent_api_server_is_reported_within_ten_seconds() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent.local_addr().expect("an address");
     let place = Place::new();
@@ -121,7 +121,7 @@ fn an_api_server_that_is_silent_is_told_within_ten_seconds() {
     std::fs::write(place.path("kubeconfig"), config).expect("a file");
     let started = std::time::Instant::now();
     let ended = place.gauntlet(&["run", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "kubeconfig"]);
-    // Ten of waiting, and what it takes to start a program on a busy machine.
+    // Ten seconds of timeout, plus startup time on a busy machine.
     assert!(started.elapsed().as_secs() < 15, "it took {:?}", started.elapsed());
     assert_refused(&place, &ended, &[&address.to_string(), "does not answer within 10 s", "hint:"]);
 }
@@ -138,7 +138,7 @@ fn an_unknown_key_of_a_contract_is_located() {
 
 #[test]
 fn a_contradictory_contract_is_refused() {
-    let says = ["wants 7 pods of `cordum-redis` available, but overlay `production` has 6"];
+    let says = ["requires 7 pods of `cordum-redis` available, but overlay `production` has 6"];
     refused_contract("minAvailable: 4", "minAvailable: 7", &says);
 }
 
@@ -161,7 +161,7 @@ fn listing_runs_nothing() {
 }
 
 #[test]
-fn a_reader_that_stops_reading_is_no_trouble() {
+fn a_closed_pipe_is_not_an_error() {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let list = std::process::Command::new(env!("CARGO_BIN_EXE_gauntlet")).arg("list").stdout(writer).output().unwrap();

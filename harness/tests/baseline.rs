@@ -1,4 +1,4 @@
-//! Metrics of runs kept, shown and compared: what the file and the reports say, and the exit codes.
+//! Tests `gauntlet baseline`: the baseline file, the reports and the exit codes.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -26,7 +26,7 @@ fn run(place: &Place, name: &str, number: u16, times: &[f64]) {
 }
 
 fn run_of(place: &Place, name: &str, number: u16, times: &[f64], mutant: Option<&str>) {
-    let round = |n: usize| if n == 0 { "redis.failover".to_owned() } else { format!("redis.failover#{}", n + 1) };
+    let repetition = |n: usize| if n == 0 { "redis.failover".to_owned() } else { format!("redis.failover#{}", n + 1) };
     let header = RunHeader {
         run: RunId::new(0, number),
         seed: Seed(1),
@@ -35,7 +35,7 @@ fn run_of(place: &Place, name: &str, number: u16, times: &[f64], mutant: Option<
         mutant: mutant.map(str::to_owned),
         provider: "embedded".into(),
         versions: [].into(),
-        scenarios: (0..times.len()).map(round).collect(),
+        scenarios: (0..times.len()).map(repetition).collect(),
         rerun: "gauntlet run".into(),
         document: None,
         promises: vec![],
@@ -45,7 +45,7 @@ fn run_of(place: &Place, name: &str, number: u16, times: &[f64], mutant: Option<
         remarks: vec![],
     };
     let finished = times.iter().enumerate().map(|(n, time)| Event::ScenarioFinished {
-        scenario: round(n),
+        scenario: repetition(n),
         verdict: observations(*time).judge(),
         observations: observations(*time),
         took_ms: 1,
@@ -90,10 +90,10 @@ fn the_file_has_a_line_for_each_measurement_and_adding_a_run_twice_changes_nothi
 }
 
 #[test]
-fn a_doubled_failover_time_fails_where_it_is_to_and_every_report_says_so() {
+fn a_doubled_failover_time_is_reported_and_fails_on_request() {
     let place = place();
-    let told = place.gauntlet(&["baseline", "check", "slow"]);
-    assert_eq!(told.code, 0, "{}", told.stderr);
+    let checked = place.gauntlet(&["baseline", "check", "slow"]);
+    assert_eq!(checked.code, 0, "{}", checked.stderr);
     let failed = place.gauntlet(&["baseline", "check", "slow", "--fail-on-regression"]);
     assert_eq!(failed.code, 1, "{}", failed.stderr);
     assert!(failed.stdout.contains("failover time of redis.failover regressed: 19.4 s"), "{}", failed.stdout);
@@ -105,14 +105,14 @@ fn a_doubled_failover_time_fails_where_it_is_to_and_every_report_says_so() {
     }
     let again = place.gauntlet(&["report", "slow"]);
     assert!(
-        again.stdout.contains("baseline: 1 regressed; against baseline.jsonl, at a level of 5 %"),
+        again.stdout.contains("baseline: 1 regressed; against baseline.jsonl, significance level 5 %"),
         "{}",
         again.stdout
     );
 }
 
 #[test]
-fn what_is_as_it_was_is_steady_and_one_value_is_too_few() {
+fn unchanged_metrics_are_steady_and_one_value_is_too_few() {
     let place = place();
     let same = place.gauntlet(&["baseline", "check", "same", "--fail-on-regression"]);
     assert_eq!(same.code, 0, "{}", same.stderr);
@@ -120,14 +120,14 @@ fn what_is_as_it_was_is_steady_and_one_value_is_too_few() {
     run(&place, "one", 4, &[40.0]);
     let one = place.gauntlet(&["baseline", "check", "one", "--fail-on-regression"]);
     assert_eq!(one.code, 0, "{}", one.stderr);
-    assert!(one.stdout.contains("1 too few repeats to tell") && one.stdout.contains("2 repeats could tell"));
+    assert!(one.stdout.contains("1 too few repetitions") && one.stdout.contains("2 repetitions needed"));
     run(&place, "two", 5, &[41.0]);
     let both = place.gauntlet(&["baseline", "check", "one", "two", "--fail-on-regression"]);
-    assert_eq!(both.code, 1, "runs that are named together are held against it together: {}", both.stdout);
+    assert_eq!(both.code, 1, "runs that are named together are compared together: {}", both.stdout);
 }
 
 #[test]
-fn a_run_of_a_mutant_is_no_baseline_and_is_told_where_it_is_held_against_one() {
+fn a_mutant_run_cannot_be_added_and_is_flagged_when_compared() {
     let place = place();
     run_of(&place, "broken", 6, &[40.0, 41.0], Some("redis.failover/no-replicas"));
     let before = std::fs::read_to_string(place.path("baseline.jsonl")).unwrap();
@@ -142,17 +142,17 @@ fn a_run_of_a_mutant_is_no_baseline_and_is_told_where_it_is_held_against_one() {
 }
 
 #[test]
-fn bad_input_is_named() {
+fn invalid_input_is_reported() {
     let place = place();
     std::fs::write(place.path("bad.jsonl"), "{}\n").unwrap();
     std::fs::write(place.path("empty.jsonl"), "").unwrap();
     for (arguments, says) in [
         (&["baseline", "check", "slow", "--baseline", "nowhere.jsonl"][..], "cannot read the baseline nowhere.jsonl"),
-        (&["baseline", "check", "slow", "--baseline", "bad.jsonl"], "bad.jsonl, line 1: no measurement"),
+        (&["baseline", "check", "slow", "--baseline", "bad.jsonl"], "bad.jsonl, line 1: invalid measurement"),
         (&["baseline", "check", "slow", "--baseline", "empty.jsonl"], "holds no measurements"),
         (&["baseline", "check", "slow", "--level", "2"], "expected a number above 0"),
         (&["baseline", "check", "nothing"], "no run `nothing`"),
-        (&["run", "--expect-digest", "system=xyz"], "is no digest"),
+        (&["run", "--expect-digest", "system=xyz"], "is not a digest"),
         (&["run", "--baseline", "nowhere.jsonl"], "cannot read the baseline nowhere.jsonl"),
         (&["run", "--fail-on-regression"], "--baseline <FILE>"),
     ] {

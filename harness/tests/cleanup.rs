@@ -12,22 +12,23 @@ use support::Place;
 /// Moments of a run, by the line that announces them. At the last one a fault is open.
 const MOMENTS: [&str; 5] = [
     "bring up the cluster",
-    "create what must exist first",
+    "create the prerequisites",
     "apply the overlay",
     "wait for the steady state",
     "[redis.failover] took effect",
 ];
 
-/// A server whose launcher died before the cluster was on record ends by itself, within this.
+/// Time within which a server exits by itself if its launcher died before the cluster was recorded.
 const SELF_END: std::time::Duration = std::time::Duration::from_secs(10);
 
-/// How soon a run begins to clean up once it is interrupted, whatever it does. Only the start of a cluster comes to its end first.
+/// Time within which an interrupted run starts to clean up. Only a cluster launch is completed first.
 const NOTICED_WITHIN_MS: u64 = 2_000;
 
-/// How soon a run says that its cluster has ended. It sees a connection close, and its events have the time: nobody polls.
-const SAID_WITHIN_MS: u64 = 1_000;
+/// Time within which a run reports that its cluster has died. It sees a connection close, without polling, and its
+/// events are timestamped.
+const REPORTED_WITHIN_MS: u64 = 1_000;
 
-/// Starts a run and returns when it announces `moment`. The id of the run, and the process.
+/// Starts a run and waits until it announces `moment`. Returns the run's id and process.
 fn run_until(place: &Place, moment: &str) -> (String, Child) {
     support::run_until(place.command(&["run", "--only", "redis.failover"]), moment)
 }
@@ -42,9 +43,9 @@ fn now_ms() -> u64 {
     u64::try_from(now.as_millis()).expect("milliseconds fit")
 }
 
-/// When the run told the first event whose line has all of these in it.
-fn told_at(events: &str, says: &[&str]) -> Option<u64> {
-    let line = events.lines().find(|line| says.iter().all(|said| line.contains(said)))?;
+/// The time of the first event whose line contains all of `says`.
+fn event_time(events: &str, says: &[&str]) -> Option<u64> {
+    let line = events.lines().find(|line| says.iter().all(|part| line.contains(part)))?;
     serde_json::from_str::<serde_json::Value>(line).ok()?["at_ms"].as_u64()
 }
 
@@ -65,8 +66,8 @@ fn a_run_whose_cluster_dies(is_supervisor: bool) {
     let status = child.wait().expect("the run ends");
     assert_eq!(status.code(), Some(3), "nothing is known of the system");
     let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
-    let said_ms = told_at(&events, &["the server of the embedded cluster has ended"]).expect("it is said");
-    assert!(said_ms <= killed_ms + SAID_WITHIN_MS, "said after {} ms", said_ms - killed_ms);
+    let reported_ms = event_time(&events, &["the server of the embedded cluster has exited"]).expect("it is reported");
+    assert!(reported_ms <= killed_ms + REPORTED_WITHIN_MS, "reported after {} ms", reported_ms - killed_ms);
     assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
     let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
     assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
@@ -96,7 +97,7 @@ fn an_interrupted_run_cleans_up_and_reports() {
         let events = std::fs::read_to_string(report.join("events.jsonl")).expect("events");
         assert!(events.contains(r#""event":"interrupted""#), "at `{moment}`:\n{events}");
         if moment != "bring up the cluster" {
-            let cleaning_ms = told_at(&events, &["stage-started", r#""stage":"cleanup""#]).expect("it cleans up");
+            let cleaning_ms = event_time(&events, &["stage-started", r#""stage":"cleanup""#]).expect("it cleans up");
             assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
         }
         let left = host::leftovers(&place.path("state"), &run);

@@ -29,7 +29,7 @@ fn a_run_compared_with_itself_is_the_same() {
 }
 
 #[test]
-fn a_run_that_does_not_exist_is_bad_input() {
+fn a_run_that_does_not_exist_is_invalid_input() {
     let ended = place().gauntlet(&["diff", "failed", "nothing"]);
     assert_eq!(ended.code, 2, "{}", ended.stderr);
     assert!(ended.stderr.contains("no run `nothing`") && ended.stderr.contains("hint:"), "{}", ended.stderr);

@@ -1,4 +1,4 @@
-//! The program away from where it was built: what `cargo install` or a release puts somewhere, with nothing beside it.
+//! Tests the binary outside its checkout, as `cargo install` or a release installs it, with no other files.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -36,9 +36,9 @@ impl Installed {
 fn an_installed_program_has_the_bundled_systems_whole() {
     let installed = Installed::new();
     let listed = installed.run(&["list", "--system", "nexus"]);
-    let said = String::from_utf8_lossy(&listed.stdout);
+    let output = String::from_utf8_lossy(&listed.stdout);
     assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    assert!(said.contains("scenarios for nexus") && said.contains("\n  cordum "), "{said}");
+    assert!(output.contains("scenarios for nexus") && output.contains("\n  cordum "), "{output}");
 
     let versions = std::fs::read_dir(installed.root.path().join(".cache/gauntlet")).unwrap();
     let [unpacked] = &versions.map(|entry| entry.unwrap().path()).collect::<Vec<_>>()[..] else {
@@ -54,9 +54,9 @@ fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do(
     let installed = Installed::new();
     std::fs::write(installed.root.path().join(".cache"), "no folder").unwrap();
     let listed = installed.run(&["list"]);
-    let said = String::from_utf8_lossy(&listed.stderr);
-    assert_eq!(listed.status.code(), Some(2), "{said}");
-    assert!(said.contains(".cache/gauntlet") && said.contains("hint: set XDG_CACHE_HOME"), "{said}");
+    let output = String::from_utf8_lossy(&listed.stderr);
+    assert_eq!(listed.status.code(), Some(2), "{output}");
+    assert!(output.contains(".cache/gauntlet") && output.contains("hint: set XDG_CACHE_HOME"), "{output}");
 }
 
 #[test]
@@ -67,15 +67,15 @@ fn a_folder_of_systems_can_take_the_place_of_the_bundled_ones() {
         list.args(["list", "--system", system]).env("GAUNTLET_SYSTEMS", root.path()).output().unwrap()
     };
     let listed = list("planted");
-    let said = String::from_utf8_lossy(&listed.stderr);
-    assert_eq!(listed.status.code(), Some(2), "{said}");
-    assert!(said.contains(&format!("hint: GAUNTLET_SYSTEMS names {}", root.path().display())), "{said}");
+    let output = String::from_utf8_lossy(&listed.stderr);
+    assert_eq!(listed.status.code(), Some(2), "{output}");
+    assert!(output.contains(&format!("hint: GAUNTLET_SYSTEMS names {}", root.path().display())), "{output}");
 
     std::fs::create_dir(root.path().join("planted")).unwrap();
     let planted = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted/system.yaml");
     std::fs::copy(planted, root.path().join("planted/system.yaml")).unwrap();
     let listed = list("planted");
-    let said = String::from_utf8_lossy(&listed.stdout);
+    let output = String::from_utf8_lossy(&listed.stdout);
     assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    assert!(said.contains("\nsystems:\n  planted ") && !said.contains("cordum"), "{said}");
+    assert!(output.contains("\nsystems:\n  planted ") && !output.contains("cordum"), "{output}");
 }

@@ -1,5 +1,5 @@
-//! A run's histories checked again: an untouched folder is the same, a planted violation is found, and what cannot be read
-//! is bad input and keeps nothing else from being checked.
+//! Rechecking a run's histories: an untouched folder gives the same results, a planted violation is found, and an
+//! unreadable file is invalid input that does not stop the other checks.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -16,7 +16,7 @@ use support::{Ended, Place};
 
 const SCENARIO: &str = "redis.failover";
 
-/// Forty writes, half of them acknowledged by a replica too, and what is there in the end; without the value of `missing`.
+/// Forty writes, half of them also acknowledged by a replica, and the final dump, which lacks the value of `missing`.
 fn entries(missing: Option<u64>) -> Vec<Entry> {
     let client = || "c".to_owned();
     let at = |us| Stamp { mono_us: us, wall_us: us };
@@ -51,7 +51,7 @@ fn inputs() -> [CheckInput; 2] {
     [CheckInput::Control(control), CheckInput::Writes(writes)]
 }
 
-/// A run as it is saved, checked when it ran.
+/// A saved run, with its original check results.
 struct Run {
     place: Place,
     folder: PathBuf,
@@ -80,7 +80,7 @@ impl Run {
         self.folder.join("scenarios").join(SCENARIO)
     }
 
-    /// Puts another history in the place of that part's.
+    /// Replaces the history of `part` by one that has lost write `missing`.
     fn plant(&self, part: &str, missing: u64) {
         histories::write(&self.scenario(), part, &text(&entries(Some(missing)))).unwrap();
     }
@@ -136,9 +136,9 @@ fn an_untouched_run_is_the_same() {
     for expected in [
         "redis.failover: passed, as before",
         "writes to redis that a replica acknowledged are not lost: held",
-        "1 results count as they did then, since nothing was saved for them; of redis.failover",
+        "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
         "the system returns to its steady state (held)",
-        "checked again, everything is as it was",
+        "rechecked: no result changed",
     ] {
         assert!(ended.stdout.contains(expected), "{expected:?} is not in\n{}", ended.stdout);
     }
@@ -165,7 +165,7 @@ fn a_loss_planted_in_the_control_makes_it_inconclusive() {
 }
 
 #[test]
-fn what_cannot_be_read_is_bad_input() {
+fn unreadable_files_are_invalid_input() {
     let missing = |run: &Run, path: &Path| {
         std::fs::remove_file(path).unwrap();
         let ended = run.check();
@@ -177,7 +177,7 @@ fn what_cannot_be_read_is_bad_input() {
     assert!(says.contains("cannot read the history") && says.contains("fault.jsonl.gz"), "{says}");
     let run = Run::new();
     let says = missing(&run, &run.scenario().join("check-inputs.jsonl.gz"));
-    assert!(says.contains("nothing that could be checked again"), "{says}");
+    assert!(says.contains("nothing to recheck"), "{says}");
     let run = Run::new();
     std::fs::write(run.scenario().join("control.jsonl.gz"), "cut off").unwrap();
     assert_eq!(run.check().code, 2);

@@ -1,5 +1,6 @@
-//! Runs that older versions recorded still open: `runs/schema-1` is one of `nats.peer-loss` with events and saved inputs of
-//! version 1, which failed since a checker of then took an answer that was late for a consumer that had gone back.
+//! Runs recorded by older versions still open. `runs/schema-1` is a run of `nats.peer-loss` with events and saved
+//! inputs of schema version 1. It failed because the checker of that time mistook a late reply for a consumer that had
+//! moved backwards.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -39,9 +40,9 @@ fn a_run_of_schema_1_is_checked_again_by_the_checkers_of_today() {
     assert!(ended.stderr.is_empty(), "{}", ended.stderr);
     assert_eq!(ended.code, 1, "{}", ended.stdout);
     assert!(ended.stdout.starts_with("nats.peer-loss: failed → passed\n"), "{}", ended.stdout);
-    // Each of its results has its new one: nothing is new, and only what was not saved is kept.
+    // Every old result has a new counterpart: none is added, and only those without saved inputs are carried over.
     assert!(!ended.stdout.contains("not checked"), "{}", ended.stdout);
-    assert!(ended.stdout.contains("7 results count as they did then"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("7 results were not rechecked"), "{}", ended.stdout);
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The workflows of continuous integration hold together: with what the README says, with each other, and with the
-//! versions of Kubernetes that are known. What they tell the program is something that it takes.
+//! The CI workflows are consistent with the README, with each other and with the known Kubernetes versions, and the CLI
+//! accepts the arguments that they pass.
 
 #[allow(dead_code)] // not every test uses all of it
 mod support;
@@ -43,7 +43,7 @@ fn steps(workflow: &Value) -> Vec<Value> {
     jobs.values().flat_map(|job| job["steps"].as_array().expect("a job has steps")).cloned().collect()
 }
 
-/// What a workflow gives to the action that runs a system.
+/// The inputs that a workflow passes to the action that runs a system.
 fn given(workflow: &Value) -> Value {
     let runs = |step: &&Value| step["uses"].as_str().is_some_and(|uses| uses.ends_with(".github/actions/run"));
     let all = steps(workflow);
@@ -57,7 +57,8 @@ fn workflows() -> Vec<String> {
     files.map(|file| file.strip_prefix(root()).unwrap().display().to_string()).collect()
 }
 
-/// What a line of a script tells the program: as it is installed, in a container of its image, or by `.ci/debian`, which runs it.
+/// The arguments that a script line passes to `gauntlet`: directly, in a container of its image, or through
+/// `.ci/debian`.
 fn arguments(line: &str) -> Option<Vec<&str>> {
     let (first, rest) = if let Some(rest) = line.strip_prefix("gauntlet ") {
         (None, rest)
@@ -74,7 +75,7 @@ fn inputs_of_the_action() -> BTreeSet<String> {
 }
 
 #[test]
-fn every_workflow_has_steps_and_asks_for_little() {
+fn every_workflow_has_steps_and_read_only_contents_permission() {
     let workflows = workflows();
     assert!(workflows.len() >= 4, "the workflows were not found");
     for name in workflows {
@@ -96,7 +97,7 @@ fn continuous_integration_ends_with_the_test_command_of_the_readme() {
 }
 
 #[test]
-fn the_program_takes_what_workflows_tell_it() {
+fn the_cli_accepts_the_arguments_in_workflows() {
     let place = Place::new();
     let scripts: Vec<String> = workflows()
         .iter()
@@ -142,7 +143,7 @@ fn every_input_of_the_action_is_used() {
 }
 
 #[test]
-fn whatever_qualify_is_given_reaches_the_action() {
+fn qualify_passes_its_inputs_to_the_action() {
     let workflow = parsed(QUALIFY);
     let given = given(&workflow);
     let inputs = keys(&workflow["on"]["workflow_call"]["inputs"]);
@@ -151,12 +152,12 @@ fn whatever_qualify_is_given_reaches_the_action() {
     }
     assert_eq!(given["kubernetes"], "${{ matrix.kubernetes }}");
     assert_eq!(given["repository"], "${{ inputs.gauntlet }}");
-    // Everything that the action takes can be said, but where its own results go.
+    // Every input of the action can be set, except `cluster` and `report`.
     assert_eq!(keys(&given), without(inputs_of_the_action(), &["cluster", "report"]));
 }
 
 #[test]
-fn every_night_all_versions_run_that_are_known() {
+fn nightly_runs_all_known_versions() {
     let workflow = parsed(NIGHTLY);
     let matrix = &workflow["jobs"]["run"]["strategy"]["matrix"];
     let listed: BTreeSet<String> =
@@ -173,14 +174,14 @@ fn every_night_all_versions_run_that_are_known() {
     assert_eq!(unknown, Vec::<String>::new());
 }
 
-/// Whether a file has tests that run only when they are asked for.
+/// Whether a file has tests that run only on request.
 fn has_slow_tests(file: &Path) -> bool {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     text.lines().any(|line| line.trim() == "live_test::only_when_asked();")
 }
 
 #[test]
-fn every_night_tests_run_that_take_minutes() {
+fn nightly_runs_the_slow_tests() {
     let files = |folder: &Path| -> Vec<PathBuf> {
         std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
@@ -192,7 +193,7 @@ fn every_night_tests_run_that_take_minutes() {
     for program in programs {
         let option = format!("--test {} ", program.file_stem().expect("a name").display());
         let runs_it = |script: &&str| script.contains(&option) && script.contains("-- --include-ignored");
-        assert!(scripts.iter().any(runs_it), "nobody asks for the slow tests of {}", program.display());
+        assert!(scripts.iter().any(runs_it), "no nightly step runs the slow tests of {}", program.display());
     }
 }
 

@@ -28,7 +28,7 @@ use libtest_mimic::{Completion, run as run_trials};
 /// everything must not become green by ignoring tests.
 pub const REQUIRE_ALL: &str = "GAUNTLET_REQUIRE_ALL";
 
-/// Why a test cannot run here; the payload of the panic that ends it.
+/// The reason why a test cannot run here, used as the payload of the panic that ends it.
 struct Missing(String);
 
 /// The `main` function of a test program with these tests.
@@ -41,7 +41,7 @@ macro_rules! main {
     };
 }
 
-/// As [`main!`], for tests that start programs and mostly wait for them: more of them run at a time than there are processors.
+/// Like [`main!`], for tests that mostly wait for child processes: runs more tests concurrently than there are CPUs.
 #[macro_export]
 macro_rules! main_of_waiting_tests {
     ($($test:path),* $(,)?) => {
@@ -51,10 +51,10 @@ macro_rules! main_of_waiting_tests {
     };
 }
 
-/// How many waiting tests a processor bears.
+/// Concurrent waiting tests per CPU.
 const WAITING_PER_PROCESSOR: usize = 3;
 
-/// The command line's arguments. Where they do not say how many tests run at a time, it is three for each processor.
+/// The command-line arguments, with a default of three test threads per CPU.
 pub fn waiting_arguments() -> Arguments {
     let mut arguments = Arguments::from_args();
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
@@ -103,7 +103,7 @@ pub fn ignore(reason: impl Into<String>) -> ! {
     resume_unwind(Box::new(Missing(reason)))
 }
 
-/// Ends the current test as ignored unless the command line has `--include-ignored`: for what takes minutes and runs nightly.
+/// Ends the current test as ignored unless the command line has `--include-ignored`. For slow tests that run nightly.
 /// Nothing is missing, so [`REQUIRE_ALL`] does not make it a failure.
 pub fn only_when_asked() {
     if !std::env::args().any(|argument| argument == "--include-ignored" || argument == "--ignored") {
@@ -126,7 +126,7 @@ pub fn require_root() {
 /// Ends the current test as ignored unless this program is installed.
 pub fn require_program(name: &str) {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    // Where servers are, which an ordinary user's search path may lack.
+    // Servers are installed in sbin folders, which an ordinary user's `PATH` may lack.
     let folders = std::env::split_paths(&path).chain(["/usr/local/sbin", "/usr/sbin", "/sbin"].map(PathBuf::from));
     let is_installed = folders.map(|folder| folder.join(name)).any(|file| file.is_file());
     require(is_installed, &format!("needs {name}"));

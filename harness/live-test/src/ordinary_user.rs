@@ -5,10 +5,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Every Debian has this user, and nothing runs as it.
+/// This user exists on every Debian system, and nothing runs as it.
 const NAME: &str = "games";
 
-/// The first subordinate id of the user, beyond those that tools give.
+/// The user's first subordinate id, above the ranges that tools allocate.
 pub const FIRST_SUBORDINATE: u32 = 1_000_000_000;
 
 const SCRIPT: &str = r#"
@@ -21,17 +21,17 @@ user=$1
 shift
 exec setpriv --reuid "$user" --regid "$user" --clear-groups -- "$@""#;
 
-/// A user to whom subordinate ids are given, for its programs alone: the files that say so differ only in their mount
-/// namespace.
+/// An unprivileged user with subordinate ids. `/etc/subuid` and `/etc/subgid` are replaced only in the mount namespace
+/// of its programs.
 pub struct OrdinaryUser {
     home: PathBuf,
 }
 
 impl OrdinaryUser {
-    /// `folder` becomes the user's own. Everybody may enter it and those above it then.
+    /// Uses `folder` as the user's home, and makes it and its parent world-readable.
     ///
     /// # Errors
-    /// It cannot be made.
+    /// The folder cannot be created.
     pub fn at_home_in(folder: &Path) -> io::Result<Self> {
         use std::os::unix::fs::PermissionsExt;
         fs::create_dir_all(folder)?;
@@ -46,10 +46,10 @@ impl OrdinaryUser {
         &self.home
     }
 
-    /// A program of the user's, which begins in its home.
+    /// A command that runs `program` as the user, in its home.
     ///
     /// # Errors
-    /// No copy can be made that the user may run.
+    /// The program cannot be copied to the user's home.
     pub fn command(&self, program: &Path) -> io::Result<Command> {
         let copy = self.home.join("program");
         copy_program(program, &copy)?;

@@ -1,17 +1,17 @@
-//! Where clusters come from, and those that outlive a run.
+//! Arguments that select a cluster provider, and those of `gauntlet cluster`.
 
 use super::SystemArgs;
 use clap::{Args, Subcommand};
 use gauntlet_core::duration::HumanDuration;
 use std::path::PathBuf;
 
-/// Headings of the options: of all clusters, and of those of one provider.
+/// Help headings: for options of all clusters, and for those of one provider.
 pub const CLUSTER: &str = "Cluster";
 pub const EMBEDDED: &str = "Embedded clusters";
 pub const EXISTING: &str = "Existing clusters (--cluster kubeconfig)";
 const KIND: &str = "Kind clusters (--cluster kind)";
 
-/// Where clusters come from.
+/// Selects the cluster provider.
 #[derive(Debug, Args)]
 pub struct ClusterArgs {
     /// Cluster provider: embedded, kind or kubeconfig
@@ -36,7 +36,7 @@ pub struct ClusterArgs {
     pub yes: bool,
 }
 
-/// Options of clusters of kind.
+/// Options for kind clusters.
 #[derive(Debug, Default, Args)]
 pub struct KindArgs {
     /// Cluster configuration: a name from kind/ (cluster, three-control-planes), or a file, which also sets the number of nodes

@@ -1,8 +1,8 @@
 //! The command line.
 //!
 //! - [`run`]: arguments of `gauntlet run`
-//! - [`clusters`]: where clusters come from, and those that outlive a run
-//! - [`runs`]: arguments of commands about runs that have ended
+//! - [`clusters`]: provider selection and `gauntlet cluster`
+//! - [`runs`]: arguments of commands that read finished runs
 
 mod clusters;
 mod run;
@@ -19,7 +19,7 @@ use std::path::PathBuf;
 
 /// Conformance and chaos tests for Kubernetes deployments
 ///
-/// Exit codes: 0 everything passed (skips allowed), 1 a promise was broken, 2 bad input, 3 inconclusive or an error of
+/// Exit codes: 0 everything passed (skips allowed), 1 a promise was broken, 2 invalid input, 3 inconclusive or an error of
 /// Gauntlet, 130 interrupted (after cleaning up).
 #[derive(Debug, Parser)]
 #[command(name = "gauntlet", version, after_help = EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
@@ -32,15 +32,16 @@ pub struct Cli {
     pub verbose: bool,
 }
 
-/// The command line of this process. Where it asks for help or has a wrong value, that is printed, and the process ends.
+/// Parses the command line. For a help request or an invalid value, prints the message and exits.
 ///
 /// # Errors
-/// It has a word that its command does not know.
+/// An argument or subcommand is unknown.
 pub fn parse() -> Result<Cli, Error> {
     Cli::try_parse().map_err(|error| explained(&error).unwrap_or_else(|| error.exit()))
 }
 
-/// A word that no command knows, told as all other errors are. `None` for the rest: help, and what has the words of our own parsers.
+/// Converts an unknown argument or subcommand to Gauntlet's error format. `None` for the rest: help, and errors of
+/// value parsers.
 fn explained(error: &clap::Error) -> Option<Error> {
     let (word, meant) = match error.kind() {
         ErrorKind::UnknownArgument => (ContextKind::InvalidArg, ContextKind::SuggestedArg),
@@ -51,20 +52,20 @@ fn explained(error: &clap::Error) -> Option<Error> {
     let message = match error.kind() {
         ErrorKind::InvalidSubcommand => format!("there is no command `{word}`"),
         _ if word.starts_with('-') => format!("this command has no option `{word}`"),
-        _ => format!("`{word}` is one argument too many"),
+        _ => format!("unexpected argument `{word}`"),
     };
     let meant = error.get(meant).map(|meant| format!("did you mean `{meant}`?"));
-    Some(Error::input(message).hint(meant.unwrap_or_else(|| "--help lists what there is".to_owned())))
+    Some(Error::input(message).hint(meant.unwrap_or_else(|| "see --help for usage".to_owned())))
 }
 
-/// Reads a whole number between two others.
+/// Parses an integer in `from..=to`.
 fn whole<T: TryFrom<u64>>(text: &str, from: u64, to: u64) -> Result<T, String> {
     let number = text.parse::<u64>().ok().filter(|number| (from..=to).contains(number));
     let number = number.and_then(|number| T::try_from(number).ok());
     number.ok_or_else(|| format!("expected a whole number from {from} to {to}"))
 }
 
-/// Reads the name of a namespace.
+/// Parses a namespace name.
 fn namespace(text: &str) -> Result<String, String> {
     let is_name = gauntlet_core::dns::is_label(text);
     is_name.then(|| text.to_owned()).ok_or_else(|| {
@@ -73,13 +74,13 @@ fn namespace(text: &str) -> Result<String, String> {
 }
 
 const EXAMPLES: &str = "Examples:
-  gauntlet run deploy/overlays/production   whether this deployment comes up and stays up; no contract is needed
+  gauntlet run deploy/overlays/production   check that this deployment comes up and stays up; needs no contract
   gauntlet run cordum --only redis          a bundled system: the scenarios whose name contains `redis`
-  gauntlet lint deploy/overlays/production  what is wrong with it without starting anything, for pull requests
+  gauntlet lint deploy/overlays/production  find mistakes without a cluster, for pull requests
   gauntlet init deploy/overlays/production  propose a contract, so that what the deployment promises is judged too
   gauntlet run ./gauntlet                   a system of your own: the folder with its system.yaml
   gauntlet cluster up                       only a cluster, to use with kubectl
-  gauntlet doctor                           what this machine lacks, and how to get it";
+  gauntlet doctor                           show what this machine lacks, and how to install it";
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -184,7 +185,7 @@ pub struct LintArgs {
 }
 
 const INIT_EXAMPLES: &str =
-    "Every proposed promise is unconfirmed, and the file says so. A run reports what it saw of unconfirmed promises
+    "Every proposed promise is unconfirmed, and the file says so. A run reports the results of unconfirmed promises
 and judges none of them. Delete `unconfirmed: true` to confirm what is written there.
 
 Examples:
@@ -258,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_cannot_be_is_told_with_those_that_can() {
+    fn an_invalid_number_reports_the_valid_range() {
         for (arguments, range) in [
             (&["cluster", "up", "--port", "99999"][..], "from 0 to 65535"),
             (&["run", "--diagnostics-limit", "much"][..], "from 0 to 1048576"),
@@ -269,11 +270,11 @@ mod tests {
     }
 
     #[test]
-    fn unknown_words_are_told_with_what_was_probably_meant() {
+    fn unknown_arguments_get_a_suggestion() {
         for (arguments, message, hint) in [
             (&["run", "--onyl"][..], "this command has no option `--onyl`", "did you mean `--only`?"),
-            (&["run", "--bogus"], "this command has no option `--bogus`", "--help lists what there is"),
-            (&["run", "a", "b"], "`b` is one argument too many", "--help lists what there is"),
+            (&["run", "--bogus"], "this command has no option `--bogus`", "see --help for usage"),
+            (&["run", "a", "b"], "unexpected argument `b`", "see --help for usage"),
             (&["doctr"], "there is no command `doctr`", "did you mean `doctor`?"),
         ] {
             let error = explained(&Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err()).unwrap();

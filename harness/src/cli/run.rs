@@ -184,7 +184,7 @@ pub struct RunArgs {
 const SYSTEM: &str = "A system with a contract";
 const REPORTS: &str = "Reports";
 
-/// Which clusters stay.
+/// Which clusters to retain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KeepClusters {
     All,
@@ -192,7 +192,7 @@ pub enum KeepClusters {
     Failed,
 }
 
-/// Of which scenarios diagnostics are collected.
+/// Which scenarios to collect diagnostics for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum DiagnosticsFor {
     /// Scenarios that did not pass

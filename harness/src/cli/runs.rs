@@ -1,4 +1,4 @@
-//! Arguments of commands about runs that have ended.
+//! Arguments of commands that read finished runs.
 
 use clap::{Args, Subcommand};
 use std::path::PathBuf;

@@ -1,11 +1,11 @@
-//! `gauntlet audit`: whether the checks of a system notice what they are there for. Each of its mutants is an overlay broken in one
-//! way; the expected check of the scenario that it is filed under must fail on it, and the scenario pass on the overlay itself.
+//! `gauntlet audit`: tests whether the checks of a system detect its mutants. A mutant is an overlay broken in one way.
+//! The expected check of its scenario must fail on the mutant, and the scenario must pass on the overlay itself.
 //!
-//! Every try is a `gauntlet run` of its own, whose events tell what it came to.
+//! Each attempt is a separate `gauntlet run`, whose result is read from its events.
 //!
-//! - [`tries`]: which runs there are
-//! - [`attempt`]: one of them, as a process
-//! - [`grade`]: what it says of the checks
+//! - [`tries`]: plans the runs
+//! - [`attempt`]: executes one run as a child process
+//! - [`grade`]: grades the checks by a run's result
 
 mod attempt;
 mod grade;
@@ -53,7 +53,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let tries = tries::tries(&found.contract, &mutants, arguments.healthy, effort);
     let interrupted = interrupt::token()?;
     let mut all = Vec::new();
-    // The quick ones have as many clusters as there are processors. Faults need the time that promises allow for.
+    // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
     for tries in tries.chunk_by(|one, next| one.effort == next.effort) {
         let has_faults = tries.first().is_some_and(|one| one.effort == Effort::Faults);
         let parallel = arguments.parallel.map_or_else(|| clusters_at_once(has_faults), usize::from);
@@ -76,7 +76,7 @@ fn scenario(name: &str) -> Option<&'static dyn Scenario> {
     registry::all().into_iter().find(|scenario| scenario.info().name == name)
 }
 
-/// What it needs to be tried. `None` where the healthy deployment would be rolled out over itself.
+/// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
 fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option<Effort> {
     let before =
         deployment.and_then(|it| overlay_of_release_before(scenario, it).map(|before| (before, it.overlay_name)));
@@ -90,13 +90,13 @@ fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option
     }
 }
 
-/// The overlay that runs before this one, where the scenario needs such a release.
+/// The overlay to deploy first, if the scenario needs a previous release.
 fn overlay_of_release_before<'a>(scenario: &dyn Scenario, deployment: Deployment<'a>) -> Option<&'a str> {
     let info = scenario.info();
     (info.cluster == ClusterNeed::PreviousRelease).then(|| overlay_before(info.name, deployment))
 }
 
-/// Runs them, so many at a time, and tells what each came to as soon as it has ended.
+/// Executes the runs, `parallel` at a time, and prints each result as soon as its run ends.
 async fn results(
     arguments: &AuditArgs,
     contract: &Contract,
@@ -111,7 +111,7 @@ async fn results(
             running.spawn(audited(command(arguments, contract, next)?, next.clone(), interrupted.clone()));
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
-        let audited = ended.map_err(|error| Error::harness(format!("a try ended early: {error}")))??;
+        let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
         audited.iter().for_each(|one| say(line(one)));
         all.extend(audited);
     }
@@ -143,8 +143,8 @@ async fn audited(command: Command, one: Try, interrupted: CancellationToken) -> 
     let started = Instant::now();
     let decided = one.clone();
     let is_decided = move |records: &[Record]| grade::is_decided(&decided, records);
-    let told = events_of(command, is_decided, &interrupted).await?;
-    Ok(grade::graded(&one, &RunModel::of(&told.records), told.is_ended_early, started.elapsed()))
+    let output = events_of(command, is_decided, &interrupted).await?;
+    Ok(grade::graded(&one, &RunModel::of(&output.records), output.is_ended_early, started.elapsed()))
 }
 
 #[cfg(test)]
@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scenarios_need_no_more_than_they_look_at() {
+    fn each_scenario_gets_the_least_effort_that_it_needs() {
         let found = systems::load("cordum").unwrap();
         for (name, expected) in [
             ("deployment.conformance", Some(Effort::Manifests)),

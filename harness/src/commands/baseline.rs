@@ -1,4 +1,4 @@
-//! `gauntlet baseline`: metrics of earlier runs in one file, and runs held against them.
+//! `gauntlet baseline`: stores metrics of earlier runs in one file and compares runs with them.
 
 use crate::cli::{BaselineCommand, Level};
 use crate::console::say;
@@ -24,15 +24,15 @@ pub fn baseline(command: &BaselineCommand) -> Result<ExitCode, Error> {
     }
 }
 
-/// A baseline from its file.
+/// Reads a baseline file.
 ///
 /// # Errors
-/// It cannot be read.
+/// The file cannot be read or has no measurements.
 pub fn read(file: &Path, level: Level, fails: bool) -> Result<Baseline, Error> {
     let measurements = measurements(file)?;
     if measurements.is_empty() {
-        let trouble = Error::input(format!("{} holds no measurements", file.display()));
-        return Err(trouble.hint("add runs to it: gauntlet baseline add RUN"));
+        let error = Error::input(format!("{} holds no measurements", file.display()));
+        return Err(error.hint("add runs to it: gauntlet baseline add RUN"));
     }
     Ok(Baseline { file: file.display().to_string(), measurements, level: level.0, fails })
 }
@@ -43,14 +43,14 @@ fn measurements(file: &Path) -> Result<Vec<Measurement>, Error> {
     baseline::parse(&text).map_err(|error| Error::input(format!("{}, {error}", file.display())))
 }
 
-/// A run's folder and what its events say.
+/// Finds a run's folder and reads its events.
 fn read_run(reports: &Path, run: &Path) -> Result<(PathBuf, RunModel), Error> {
     let folder = super::run_folder(reports, run)?;
     let run = RunModel::of(&bus::read(&folder.join("events.jsonl"))?);
     Ok((folder, run))
 }
 
-/// Where a run is one of a mutant, that it is.
+/// A message saying that the run deployed a mutant; `None` if it did not.
 fn broken_on_purpose(folder: &Path, run: &RunModel) -> Option<String> {
     let header = run.header.as_ref()?;
     let mutant = header.mutant.as_ref()?;
@@ -62,13 +62,13 @@ fn add(runs: &[PathBuf], file: &Path, reports: &Path) -> Result<ExitCode, Error>
     for run in runs {
         let (folder, run) = read_run(reports, run)?;
         if let Some(broken) = broken_on_purpose(&folder, &run) {
-            let trouble = Error::input(format!("{broken}, and cannot be added to a baseline"));
-            return Err(trouble.hint("add runs of the overlay itself, without --mutant"));
+            let error = Error::input(format!("{broken}, and cannot be added to a baseline"));
+            return Err(error.hint("add runs of the overlay itself, without --mutant"));
         }
         let new = run.measurements(&["passed"]);
         if new.is_empty() {
-            let trouble = Error::input(format!("no scenario that passed in {} measured anything", folder.display()));
-            return Err(trouble.hint("only runs that passed make a baseline"));
+            let error = Error::input(format!("no scenario that passed in {} measured anything", folder.display()));
+            return Err(error.hint("only runs that passed can be added to a baseline"));
         }
         say(format!("{}: {} measurements", folder.display(), new.len()));
         all.extend(new);
@@ -98,20 +98,20 @@ fn show(file: &Path) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// Compares, and writes what it comes to into the reports of the last of the runs.
+/// Compares the runs with the baseline and adds the result to the last run's reports.
 fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCode, Error> {
     let mut measured = Vec::new();
     let mut folders = Vec::new();
     for run in runs {
         let (folder, run) = read_run(reports, run)?;
         if let Some(broken) = broken_on_purpose(&folder, &run) {
-            say(format!("note: {broken}; its metrics say nothing about the overlay itself"));
+            say(format!("note: {broken}; its metrics do not represent the overlay itself"));
         }
         measured.extend(run.measurements(&["passed", "failed"]));
         folders.push(folder);
     }
     if measured.is_empty() {
-        return Err(Error::input("nothing was measured in what is to be compared"));
+        return Err(Error::input("the runs to compare have no measurements"));
     }
     let comparison = baseline.against(&measured);
     say(table::printable(&words::render(&comparison, true)).trim_end());
@@ -127,7 +127,7 @@ fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCo
 /// Reads a significance level: a number such as `0.05`, or a percentage such as `5%`.
 ///
 /// # Errors
-/// It is not above 0 and at most 0.5.
+/// The level is not in (0, 0.5].
 pub fn level(text: &str) -> Result<Level, String> {
     let (number, scale) = text.strip_suffix('%').map_or((text, 1.0), |percent| (percent, 100.0));
     let level = number.trim().parse::<f64>().ok().map(|number| number / scale);

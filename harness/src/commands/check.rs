@@ -1,4 +1,4 @@
-//! `gauntlet check RUN`: what clients recorded and what else was saved, checked again by the checkers of today.
+//! `gauntlet check RUN`: rechecks recorded histories and other saved inputs with the current checkers.
 
 use crate::cli::CheckArgs;
 use crate::console::say;
@@ -12,8 +12,8 @@ use gauntlet_report::model::ScenarioOutcome;
 use gauntlet_report::recheck as report;
 
 /// # Errors
-/// The run cannot be read, nothing of it was saved, or what was saved of a scenario cannot be read. The others are checked
-/// all the same.
+/// The run cannot be read, has no saved inputs, or a scenario's inputs cannot be read. The other scenarios are still
+/// rechecked.
 pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let path = super::run_folder(&arguments.report, &arguments.run)?;
     let run = RunModel::of(&bus::read(&path.join("events.jsonl"))?);
@@ -21,7 +21,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
     let (mut saved, mut rechecked, mut unreadable) = (false, Vec::<Recheck>::new(), Vec::new());
     for outcome in judged {
-        match check_again(&folder, outcome) {
+        match recheck_inputs(&folder, outcome) {
             Ok(checked) => {
                 saved |= checked.is_some();
                 let checked = checked.unwrap_or_default();
@@ -31,7 +31,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
         }
     }
     if !saved && unreadable.is_empty() {
-        let error = format!("{} holds nothing that could be checked again", folder.path().display());
+        let error = format!("{} contains nothing to recheck", folder.path().display());
         let hint = "scenarios save the inputs of their checks in scenarios/<name>/check-inputs.jsonl.gz";
         return Err(Error::input(error).hint(hint));
     }
@@ -39,8 +39,8 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let differ = rechecked.iter().filter(|recheck| recheck.differs()).count();
     match (differ, rechecked.len()) {
         (_, 0) => {}
-        (0, _) => say("checked again, everything is as it was"),
-        (n, all) => say(format!("checked again, {n} of {all} scenarios differ")),
+        (0, _) => say("rechecked: no result changed"),
+        (n, all) => say(format!("rechecked: {n} of {all} scenarios differ")),
     }
     let Some(first) = unreadable.pop() else {
         return Ok(if differ == 0 { ExitCode::Passed } else { ExitCode::Failed });
@@ -48,8 +48,8 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     Err(unreadable.into_iter().fold(first, |all, error| Error { message: format!("{error}\n{all}"), ..all }))
 }
 
-/// What the saved inputs of a scenario come to today; `None` where it saved none.
-fn check_again(folder: &Folder, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
+/// Rechecks the saved inputs of a scenario; `None` if it saved none.
+fn recheck_inputs(folder: &Folder, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
     let scenario = &outcome.scenario;
     let Some((inputs, histories)) = histories::saved_inputs(scenario, &folder.scenario(scenario))? else {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! `gauntlet cluster up|down|list`: embedded clusters by themselves, and an end to those of kind that were kept.
+//! `gauntlet cluster up|down|list`: manages standalone embedded clusters and retained kind clusters.
 
 use super::providers::{self, Details};
 use crate::cli::ClusterCommand;
@@ -42,7 +42,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 return Err(Error::input(format!("no cluster is called `{name}`")).hint("see gauntlet cluster list"));
             }
             retained::forget(&provider.state_dir, &name);
-            say(format!("cluster {name} is gone"));
+            say(format!("cluster {name} is deleted"));
             Ok(ExitCode::Passed)
         }
         ClusterCommand::List => {
@@ -56,19 +56,19 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
     }
 }
 
-/// What is kept on a cluster that is none of this machine's can only be removed there.
+/// Handles a deployment retained on a remote cluster. It can only be removed there; `forget` drops its local record.
 fn elsewhere(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<ExitCode, Error> {
     if !forget {
         return Err(Error::input(format!("{name} is not on this machine: {why}"))
-            .hint("remove it where it is: gauntlet clean --cluster kubeconfig --context NAME")
-            .hint("where it is gone already, add --forget"));
+            .hint("remove it on that cluster: gauntlet clean --cluster kubeconfig --context NAME")
+            .hint("if it no longer exists, add --forget"));
     }
     retained::forget(state_dir, name);
     say(format!("forgotten: {name}, {why}"));
     Ok(ExitCode::Passed)
 }
 
-/// A line for each cluster on this machine, and for what was kept on others.
+/// One line for each cluster on this machine and for each deployment retained on another cluster.
 fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<String>, Error> {
     let alive = RunRecord::alive(&provider.state_dir)?;
     let why = |id: &str| why(&provider.state_dir, id, &alive);
@@ -77,7 +77,7 @@ fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<String>, Error>
         lines.insert(cluster.id.clone(), format!("{:40} {:10} {}", cluster.id, cluster.state, why(&cluster.id)));
     }
     for id in of_kind {
-        lines.insert(id.clone(), format!("{id:40} {:10} {}", "of kind", why(&id)));
+        lines.insert(id.clone(), format!("{id:40} {:10} {}", "kind", why(&id)));
     }
     for (id, why) in retained::all(&provider.state_dir)? {
         lines.entry(id.clone()).or_insert_with(|| format!("{id:40} {:10} {why}", "elsewhere"));
@@ -85,20 +85,20 @@ fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<String>, Error>
     Ok(lines.into_values().collect())
 }
 
-/// Why a cluster is there. `alive` are the runs that are under way.
+/// Explains why a cluster exists. `alive` are the runs in progress.
 fn why(state_dir: &Path, cluster: &str, alive: &[String]) -> String {
     let user = alive.iter().find(|run| cluster.starts_with(&format!("{run}-")));
     match (retained::why(state_dir, cluster), user) {
         (Some(why), _) => why,
-        (None, Some(run)) => format!("used by run {run}, which is under way"),
-        (None, None) => "nobody uses it: `gauntlet clean` removes what dead runs left".to_owned(),
+        (None, Some(run)) => format!("used by run {run}, which is in progress"),
+        (None, None) => "unused: `gauntlet clean` removes what dead runs left".to_owned(),
     }
 }
 
 async fn up(provider: &Embedded, wanted: ClusterSpec) -> Result<ExitCode, Error> {
     let (id, interrupted) = (wanted.id.clone(), interrupt::token()?);
     let cluster = provider.launch(wanted).await?;
-    // Ended once it is there, which takes a moment: one that only starts cannot be asked to end.
+    // A cluster cannot be stopped while it starts, so an interruption is handled after the short launch.
     if interrupted.is_cancelled() {
         provider.discard(&id).await?;
         return Ok(ExitCode::Interrupted);
@@ -115,16 +115,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clusters_of_every_sort_are_listed_with_the_reason_why_they_are_there() {
+    fn all_clusters_are_listed_with_the_reason_they_exist() {
         let state = tempfile::tempdir().unwrap();
         let provider = Embedded { state_dir: state.path().to_owned(), ..Embedded::default() };
         for (id, why) in [("r1-1-1", "kept: drain.quorum failed"), ("r2-1-1", "kept on staging")] {
             retained::note(state.path(), id, why).unwrap();
         }
         let lines = list(&provider, vec!["r1-1-1".to_owned(), "r3-1-1".to_owned()]).unwrap();
-        let told: Vec<String> = lines.iter().map(|l| l.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
-        assert_eq!(told[0], "r1-1-1 of kind kept: drain.quorum failed");
-        assert_eq!(told[1], "r2-1-1 elsewhere kept on staging");
-        assert!(told[2].starts_with("r3-1-1 of kind nobody uses it"), "{told:?}");
+        let rows: Vec<String> = lines.iter().map(|l| l.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+        assert_eq!(rows[0], "r1-1-1 kind kept: drain.quorum failed");
+        assert_eq!(rows[1], "r2-1-1 elsewhere kept on staging");
+        assert!(rows[2].starts_with("r3-1-1 kind unused:"), "{rows:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Before an existing cluster is touched: what will be created and disturbed, and whether that may be.
+//! Shows what a run will create and disturb on an existing cluster, and asks for confirmation.
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::node_agent;
@@ -12,13 +12,13 @@ use std::io::{BufRead, IsTerminal};
 /// What a run will do to a cluster.
 pub struct Plan<'a> {
     pub cluster: &'a Kubeconfig,
-    /// What the scenarios need and leave was given for.
+    /// Capabilities that the scenarios need and the user has allowed.
     pub capabilities: BTreeSet<Capability>,
     pub namespaces: BTreeSet<String>,
     pub objects: &'a [Value],
-    /// Files of kinds that are made first.
+    /// Files of CustomResourceDefinitions, which are created first.
     pub kinds: Vec<String>,
-    /// Namespaces of others in which pods of ours will stand for a while.
+    /// Other users' namespaces in which Gauntlet's pods will run temporarily.
     pub beside: BTreeSet<String>,
     /// Scenarios by name, and what each does.
     pub scenarios: Vec<(String, &'static str)>,
@@ -26,7 +26,7 @@ pub struct Plan<'a> {
 }
 
 impl fmt::Display for Plan<'_> {
-    /// For a person to read.
+    /// Formats the plan for the confirmation prompt.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for object in self.objects {
@@ -39,15 +39,15 @@ impl fmt::Display for Plan<'_> {
         writeln!(f, "           {} objects: {}", self.objects.len(), counts.join(", "))?;
         let loose = self.loose();
         if !loose.is_empty() {
-            writeln!(f, "           in no namespace: {}", loose.join(", "))?;
+            writeln!(f, "           without a namespace: {}", loose.join(", "))?;
         }
         if !self.beside.is_empty() {
             let beside: Vec<&str> = self.beside.iter().map(String::as_str).collect();
-            let pods = "pods that take no traffic, while the network is tried, also where others are";
+            let pods = "pods that receive no traffic, during network tests, also in the shared namespaces";
             writeln!(f, "           {pods}: {}", beside.join(", "))?;
         }
         writeln!(f, "  disturb  {}", self.nodes())?;
-        writeln!(f, "  try      of what it has created, as far as the cluster has what that needs:")?;
+        writeln!(f, "  run      these scenarios on what it has created, where the cluster supports them:")?;
         for (name, summary) in &self.scenarios {
             writeln!(f, "           {name}: {summary}")?;
         }
@@ -57,15 +57,15 @@ impl fmt::Display for Plan<'_> {
 }
 
 impl Plan<'_> {
-    /// What becomes of nodes.
+    /// Describes the faults planned for nodes.
     fn nodes(&self) -> String {
         let drains = self
             .capabilities
             .contains(&Capability::DrainNodes)
-            .then_some("cordon and drain nodes in turn, with the pods that others have on them");
+            .then_some("cordon and drain nodes in turn, including other users' pods on them");
         let agents = node_agent::GIVE.iter().any(|power| self.capabilities.contains(power)).then_some(
-            "a privileged agent of ours on every node kills containers and cuts the traffic of our pods, and undoes it \
-             when it hears nothing of us for 30 s",
+            "a privileged agent on every node kills containers and cuts the traffic of this run's pods, and reverts that \
+             after 30 s without contact with Gauntlet",
         );
         match drains.into_iter().chain(agents).collect::<Vec<&str>>() {
             none if none.is_empty() && self.cluster.node_faults => "no node: none of the scenarios needs it".to_owned(),
@@ -81,10 +81,10 @@ impl Plan<'_> {
     }
 }
 
-/// Asks on a terminal whether to go on; elsewhere `yes` must have been said beforehand.
+/// Prints the plan and asks for confirmation on a terminal; without a terminal, `yes` must be set.
 ///
 /// # Errors
-/// Nobody has agreed.
+/// The user did not confirm.
 pub fn ask(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
     eprint!("{plan}");
     if yes {
@@ -92,15 +92,15 @@ pub fn ask(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
     }
     if !std::io::stdin().is_terminal() {
         return Err(
-            Error::input("confirmation required, but stdin is not a terminal").hint("add --yes to agree beforehand")
+            Error::input("confirmation required, but stdin is not a terminal").hint("add --yes to confirm in advance")
         );
     }
-    eprint!("go on? [y/N] ");
+    eprint!("continue? [y/N] ");
     let mut answer = String::new();
     let read = std::io::stdin().lock().read_line(&mut answer);
     match (read, answer.trim()) {
         (Ok(_), "y" | "Y" | "yes") => Ok(()),
-        _ => Err(Error::input("not agreed to; nothing was done")),
+        _ => Err(Error::input("not confirmed; nothing was done")),
     }
 }
 
@@ -127,29 +127,29 @@ mod tests {
     }
 
     #[test]
-    fn the_plan_names_what_stands_outside_of_the_namespaces_and_what_is_tried() {
+    fn the_plan_lists_objects_without_a_namespace_and_scenarios() {
         let objects = [
             json!({"kind": "Deployment", "metadata": {"name": "web", "namespace": "shop"}}),
             json!({"kind": "ClusterRole", "metadata": {"name": "shop-reader"}}),
         ];
         let text = plan(&cluster(false), &objects).to_string();
-        for said in [
-            "in no namespace: ClusterRole shop-reader, CustomResourceDefinition x",
+        for expected in [
+            "without a namespace: ClusterRole shop-reader, CustomResourceDefinition x",
             "2 objects: 1 ClusterRole, 1 Deployment",
             "no node (--allow-node-faults",
-            "also where others are: monitoring",
+            "also in the shared namespaces: monitoring",
             "backup.redis: every shard is backed up, lost, and restored",
         ] {
-            assert!(text.contains(said), "{said:?} is not in\n{text}");
+            assert!(text.contains(expected), "{expected:?} is not in\n{text}");
         }
     }
 
     #[test]
-    fn what_is_done_to_nodes_is_said_plainly_and_only_what_the_scenarios_need() {
-        const DRAINS: &str = "drain nodes in turn, with the pods that others have";
-        const AGENTS: &str = "a privileged agent of ours on every node";
+    fn the_plan_lists_only_node_faults_that_scenarios_need() {
+        const DRAINS: &str = "drain nodes in turn, including other users' pods";
+        const AGENTS: &str = "a privileged agent on every node";
         let cluster = cluster(true);
-        for (capabilities, said) in [
+        for (capabilities, expected) in [
             (&[Capability::DrainNodes, Capability::HoldContainer][..], &[DRAINS, AGENTS][..]),
             (&[Capability::DrainNodes], &[DRAINS]),
             (&[Capability::ShapeNetwork], &[AGENTS]),
@@ -157,7 +157,11 @@ mod tests {
         ] {
             let text = Plan { capabilities: capabilities.iter().copied().collect(), ..plan(&cluster, &[]) }.to_string();
             for sentence in [DRAINS, AGENTS, "no node: none of the scenarios needs it"] {
-                assert_eq!(text.contains(sentence), said.contains(&sentence), "{sentence:?} {capabilities:?}\n{text}");
+                assert_eq!(
+                    text.contains(sentence),
+                    expected.contains(&sentence),
+                    "{sentence:?} {capabilities:?}\n{text}"
+                );
             }
         }
         let text = Plan { keep: true, ..plan(&cluster, &[]) }.to_string();

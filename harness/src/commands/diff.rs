@@ -1,4 +1,4 @@
-//! `gauntlet diff RUN RUN`: what changed from one run to another, from their events alone.
+//! `gauntlet diff RUN RUN`: compares two runs, using only their events.
 
 use crate::cli::DiffArgs;
 use crate::console::say;

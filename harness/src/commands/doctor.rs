@@ -1,4 +1,4 @@
-//! `gauntlet doctor`: what this machine lacks, and how to get it.
+//! `gauntlet doctor`: reports what this machine lacks and how to install it.
 
 use super::providers::{self, Details};
 use crate::cli::SystemArgs;
@@ -28,20 +28,20 @@ pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
     }
     match Embedded::default().check().await {
         Ok(()) => say(format!("ok       {:14} this machine can run embedded clusters", "cluster")),
-        Err(trouble) => {
+        Err(error) => {
             lacking = true;
-            say(format!("missing  {:14} {trouble}", "cluster"));
-            further(&trouble.hints, &missing).for_each(|hint| say(format!("hint: {hint}")));
+            say(format!("missing  {:14} {error}", "cluster"));
+            further(&error.hints, &missing).for_each(|hint| say(format!("hint: {hint}")));
         }
     }
     match providers::kind(&Details::default())?.check().await {
-        Ok(()) => say(format!("ok       {:14} this machine can run clusters of kind", "kind")),
-        Err(trouble) => say(format!("note     {:14} {trouble}", "kind")),
+        Ok(()) => say(format!("ok       {:14} this machine can run kind clusters", "kind")),
+        Err(error) => say(format!("note     {:14} {error}", "kind")),
     }
     Ok(if lacking { ExitCode::Inconclusive } else { ExitCode::Passed })
 }
 
-/// A program that is needed, and where it is.
+/// A required program and its path, if it is installed.
 type Found = (Program, Option<PathBuf>);
 
 fn missing(found: &[Found]) -> Vec<Program> {
@@ -59,7 +59,7 @@ fn of_programs(found: &[Found]) -> Vec<String> {
     found.iter().map(line).chain(command).collect()
 }
 
-/// Hints that say more than the command for these programs.
+/// The hints that the install command for the `missing` programs does not already cover.
 fn further<'a>(hints: &'a [String], missing: &'a [Program]) -> impl Iterator<Item = &'a String> {
     let is_known = |hint: &str| missing.iter().any(|program| hint == format!("apt-get install {}", program.package));
     hints.iter().filter(move |hint| !is_known(hint))
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_of_that_command_is_not_told_again() {
+    fn hints_do_not_repeat_packages_of_the_install_command() {
         let hints = ["apt-get install runc", "run it as root"].map(str::to_owned);
         assert_eq!(further(&hints, &MISSING).collect::<Vec<_>>(), ["run it as root"]);
         assert_eq!(further(&hints, &[]).count(), 2);

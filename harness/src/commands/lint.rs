@@ -68,7 +68,8 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     })
 }
 
-/// What the API would refuse, then what refers to nothing; in the order of files and lines. `text` is what was read where no file was.
+/// Finds objects that the API would refuse and other mistakes, sorted by file and line. `text` is the input if it came
+/// from stdin.
 fn mistakes(manifests: &[Manifest], text: Option<String>) -> Vec<Located> {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
@@ -93,13 +94,13 @@ fn sort(found: &mut [Located]) {
     found.sort_by(|a, b| (&a.file, a.line).cmp(&(&b.file, b.line)));
 }
 
-/// Where objects stand in their files.
+/// Finds the line numbers of objects in their files.
 struct Lines {
     files: HashMap<String, String>,
 }
 
 impl Lines {
-    /// The line on which the object's document has its name; the first one where that cannot be told.
+    /// The line with the object's name, or 1 if it cannot be found.
     fn of(&mut self, manifest: &Manifest) -> usize {
         let read = || std::fs::read_to_string(&manifest.file).unwrap_or_default();
         let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
@@ -107,12 +108,12 @@ impl Lines {
     }
 }
 
-/// Counted from 1: where the document of an object has its name. Generated objects stand nowhere.
+/// The 1-based line on which an object's document has its name. `None` for generated objects.
 ///
-/// Of several documents of this kind, the one that also names the namespace; where none has this name, the one whose name became it
-/// by a prefix or a suffix, or is made by a template.
+/// Among several documents of this kind, prefers the one that also has the namespace. If none has this exact name,
+/// picks one whose name lacks only a prefix or suffix, or is a template.
 fn line_of(text: &str, [kind, name, namespace]: [&str; 3]) -> Option<usize> {
-    let said = |line: &str, key: &str| {
+    let value_of = |line: &str, key: &str| {
         // In JSON, keys are quoted.
         let after = line.match_indices(key).find_map(|(at, _)| {
             let rest = &line[at + key.len()..];
@@ -123,25 +124,26 @@ fn line_of(text: &str, [kind, name, namespace]: [&str; 3]) -> Option<usize> {
         Some(after.split([',', '}', ' ', '"', '\'']).next().unwrap_or_default().to_owned())
     };
     let lines: Vec<(usize, &str)> = text.lines().enumerate().collect();
-    // What is indented more is the kind of something that the object refers to.
+    // A more deeply indented `kind` belongs to a reference to another object.
     let indent = |line: &str| line.len() - line.trim_start().len();
     let of_kind = lines.split(|(_, line)| line.starts_with("---")).filter(|document| {
-        let kinds = || document.iter().filter_map(|(_, line)| Some((indent(line), said(line, "kind")?)));
+        let kinds = || document.iter().filter_map(|(_, line)| Some((indent(line), value_of(line, "kind")?)));
         let least = kinds().map(|(indent, _)| indent).min();
-        kinds().any(|(indent, said)| Some(indent) == least && said == kind)
+        kinds().any(|(indent, value)| Some(indent) == least && value == kind)
     });
     let fits = |document: &&[(usize, &str)]| {
-        let named = document.iter().filter_map(|(number, line)| Some((*number, said(line, "name")?)));
-        let fit = |said: &str| match said {
+        let named = document.iter().filter_map(|(number, line)| Some((*number, value_of(line, "name")?)));
+        let fit = |declared_name: &str| match declared_name {
             "" => 0,
-            _ if said == name => 4,
-            _ if name.contains(said) => 2,
-            _ if said.starts_with("{{") || name.is_empty() => 1,
+            _ if declared_name == name => 4,
+            _ if name.contains(declared_name) => 2,
+            _ if declared_name.starts_with("{{") || name.is_empty() => 1,
             _ => 0,
         };
-        let (number, fit) =
-            named.map(|(number, said)| (number, fit(&said))).max_by_key(|(number, fit)| (*fit, Reverse(*number)))?;
-        let is_there = document.iter().any(|(_, line)| said(line, "namespace").as_deref() == Some(namespace));
+        let (number, fit) = named
+            .map(|(number, declared_name)| (number, fit(&declared_name)))
+            .max_by_key(|(number, fit)| (*fit, Reverse(*number)))?;
+        let is_there = document.iter().any(|(_, line)| value_of(line, "namespace").as_deref() == Some(namespace));
         (fit > 0).then_some((number + 1, fit + u8::from(is_there)))
     };
     let found = of_kind.filter_map(|document| fits(&document));
@@ -178,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_whose_name_was_made_of_another_is_found_all_the_same() {
+    fn an_object_with_a_prefixed_or_templated_name_is_found() {
         let text = "kind: Pod\nmetadata:\n  name: db\n---\nkind: Pod\nmetadata:\n  name: web\n";
         assert_eq!(line_of(text, ["Pod", "live-web-v1", "default"]), Some(7));
         let text = "# pods\n---\nkind: Pod\nmetadata:\n  name: {{ .Release.Name }}-web\n";

@@ -1,5 +1,5 @@
-//! `gauntlet list`: scenarios with the systems that they apply to, or how they apply to one; and the bundled systems. With `--expectations`
-//! what is expected of every deployment.
+//! `gauntlet list`: lists scenarios with the systems that they apply to (or how they apply to one system), and the
+//! bundled systems. With `--expectations`, lists what is expected of every deployment.
 
 use crate::cli::ListArgs;
 use crate::console::say;
@@ -25,7 +25,7 @@ pub fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     for name in systems::names()? {
         let overlays = match systems::load(&name) {
             Ok(found) => found.contract.overlays.keys().cloned().collect::<Vec<_>>().join(", "),
-            Err(trouble) => trouble.message,
+            Err(error) => error.message,
         };
         say(format!("  {name:20} overlays: {overlays}"));
     }
@@ -33,7 +33,7 @@ pub fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// What is expected, why, and where the documentation says so.
+/// Formats an expectation with its reason and documentation link.
 fn explained(expected: Expectation) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
@@ -51,12 +51,12 @@ fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();
     if !unconfirmed.is_empty() {
-        say(format!("\nunconfirmed promises, which count for nothing: {}", unconfirmed.join(", ")));
+        say(format!("\nunconfirmed promises, which decide no verdict: {}", unconfirmed.join(", ")));
     }
     Ok(())
 }
 
-/// Each scenario with the bundled systems of which it applies to some overlay.
+/// Prints each scenario with the bundled systems that have an overlay it applies to.
 fn of_all() -> Result<(), Error> {
     let systems: Vec<_> =
         systems::names()?.into_iter().filter_map(|name| Some((systems::load(&name).ok()?, name))).collect();
@@ -73,7 +73,7 @@ fn of_all() -> Result<(), Error> {
         let whose = match (every, scenario.needs_contract()) {
             (true, _) => "every deployment".to_owned(),
             (_, true) => names.join(", "),
-            (_, false) => format!("{}, and every deployment that has what it tries", names.join(", ")),
+            (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),
         };
         say(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
     }

@@ -22,10 +22,10 @@ use crate::cli::{Cli, Command};
 use gauntlet_core::{Error, ExitCode};
 use std::path::{Path, PathBuf};
 
-/// Runs the command that was asked for.
+/// Runs the requested subcommand.
 ///
 /// # Errors
-/// Why it could not be done.
+/// The subcommand failed.
 pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     match cli.command {
         Command::Run(arguments) => run::run(*arguments, cli.verbose).await,
@@ -43,11 +43,11 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     }
 }
 
-/// The folder of a run that is named by its id among `reports`, or by the folder itself.
+/// Resolves `run`, an id in `reports` or a path, to the run's folder.
 fn run_folder(reports: &Path, run: &Path) -> Result<PathBuf, Error> {
     let found = [reports.join(run), run.to_owned()].into_iter().find(|folder| folder.join("events.jsonl").is_file());
     found.ok_or_else(|| {
-        let trouble = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());
-        Error::input(trouble).hint("give the id of a run, or its folder")
+        let message = format!("no run `{}` with an events.jsonl is in {}", run.display(), reports.display());
+        Error::input(message).hint("give the id of a run, or its folder")
     })
 }

@@ -1,4 +1,4 @@
-//! `gauntlet report RUN`: a run's reports again, from its events alone.
+//! `gauntlet report RUN`: regenerates a run's reports from its events.
 
 use crate::cli::ReportArgs;
 use crate::console::{self, say};
@@ -7,7 +7,7 @@ use gauntlet_engine::bus;
 use gauntlet_report::{RunModel, junit, page, table};
 use std::path::Path;
 
-/// With `verbose`, every promise is listed with what became of it.
+/// With `verbose`, every promise is listed with its result.
 ///
 /// # Errors
 /// There is no such run, or its events cannot be read.

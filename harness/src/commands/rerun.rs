@@ -1,18 +1,18 @@
-//! The command that was given, for whoever wants the same again.
+//! Builds the rerun command from the arguments of a run.
 
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use gauntlet_engine::RerunCommand;
 use std::fmt::Display;
 use std::path::Path;
 
-/// What repeats the run, and what repeats a scenario of it. Where its reports went is nobody's business but the run's.
+/// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
 /// `overlay` is the one that was deployed, where the deployment has a contract.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
     RerunCommand { command: command(arguments, overlay), selection: selection(arguments) }
 }
 
-/// What decides how a scenario goes, and what of it is kept.
+/// The options that affect how a scenario runs and which diagnostics are collected.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let mut words = Words(vec!["gauntlet run".to_owned()]);
     let (cluster, kind) = (&arguments.cluster, &arguments.kind);
@@ -48,7 +48,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.joined()
 }
 
-/// Which scenarios, how often, and what becomes of their clusters and figures.
+/// The options for scenario selection, repetitions, retained clusters and the baseline.
 fn selection(arguments: &RunArgs) -> String {
     let mut words = Words(vec![]);
     words.options("--parallel", arguments.parallel);
@@ -67,7 +67,7 @@ fn selection(arguments: &RunArgs) -> String {
     words.joined()
 }
 
-/// The words of a command, each as a shell takes it.
+/// The arguments of a command, each quoted for a shell.
 struct Words(Vec<String>);
 
 impl Words {
@@ -91,7 +91,7 @@ impl Words {
 }
 
 fn quoted(word: &str) -> String {
-    // Only what has a NUL in it cannot be quoted, and nobody could have given that.
+    // Quoting fails only for NUL, which a command-line argument cannot contain.
     shlex::try_quote(word).map_or_else(|_| word.to_owned(), |quoted| quoted.into_owned())
 }
 
@@ -112,12 +112,12 @@ mod tests {
     }
 
     #[test]
-    fn a_repetition_that_is_run_again_makes_its_choices_again() {
+    fn rerunning_a_repetition_uses_the_same_seed() {
         let given = arguments("gauntlet run --only redis.failover,drain --repeat 4");
-        let again = rerun_command(&given, Some("production"));
+        let rerun = rerun_command(&given, Some("production"));
         for planned_then in planned(&given).unwrap() {
             let then = planned_then.seed(Seed(7));
-            let command = again.scenario(&planned_then, Seed(7));
+            let command = rerun.scenario(&planned_then, Seed(7));
             let now = arguments(&command);
             let [planned_now] = planned(&now).unwrap()[..] else { panic!("{command} runs more than one scenario") };
             assert_eq!(planned_now.seed(Seed(now.seed.unwrap())), then, "{command}");
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_is_run_again_is_told_the_same() {
+    fn the_rerun_command_parses_to_the_same_arguments() {
         for given in [
             "gauntlet run",
             "gauntlet run --only redis,nats --skip 'quorum loss' --skip drain --seed 7",
@@ -160,10 +160,10 @@ mod tests {
             let first = arguments(given);
             let overlay = first.overlay.clone().unwrap_or("production".to_owned());
             let command = rerun_command(&first, Some(&overlay)).run(Seed(7));
-            let mut told = arguments(&command);
-            assert_eq!((told.seed.take(), told.overlay.take()), (Some(7), Some(overlay)), "{command}");
+            let mut parsed = arguments(&command);
+            assert_eq!((parsed.seed.take(), parsed.overlay.take()), (Some(7), Some(overlay)), "{command}");
             let expected = RunArgs { seed: None, overlay: None, ..first };
-            assert_eq!(format!("{told:?}"), format!("{expected:?}"), "{command}");
+            assert_eq!(format!("{parsed:?}"), format!("{expected:?}"), "{command}");
         }
     }
 }

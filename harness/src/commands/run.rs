@@ -1,4 +1,4 @@
-//! `gauntlet run`: checks everything that can be checked before anything is started, then leaves the rest to the engine.
+//! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
 use super::baseline;
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
@@ -22,10 +22,10 @@ use scenarios::registry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Runs, and says on the stream of events too why that was not possible.
+/// Executes the run. With `--events`, an error is also written to the event stream.
 ///
 /// # Errors
-/// Bad input, found before anything was started; or reports that could not be written.
+/// The input is invalid (detected before anything is started), or reports cannot be written.
 pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     let streams = arguments.events.is_some();
     let ended = checked_run(arguments, verbose).await;
@@ -61,8 +61,8 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         baseline.map(|file| baseline::read(file, arguments.level, arguments.fail_on_regression)).transpose()?;
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let system = deployment::chosen(&arguments, provider.pulls_images()).await?;
-    let (mut system, planned) = within_minutes(system, planned, &arguments);
-    // On a cluster that has other users nothing is deployed but what was asked for.
+    let (mut system, planned) = without_long_scenarios(system, planned, &arguments);
+    // On a shared cluster, only the requested overlay is deployed.
     if planned.iter().any(|it| it.scenario.migrates()) && !arguments.smoke && provider.name() != "kubeconfig" {
         system = deployment::with_migration(system, arguments.no_install).await?;
     }
@@ -81,7 +81,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     };
     let entropy = uuid::Uuid::new_v4().as_u64_pair();
     let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    // Sixteen bits tell apart runs of one second.
+    // Sixteen random bits distinguish runs that start in the same second.
     let id = RunId::new(i64::try_from(seconds).unwrap_or(0), entropy.0 as u16);
     let seed = arguments.seed.map_or(Seed::short(entropy.1), Seed);
     let system = system.accepting(&day(i64::try_from(seconds).unwrap_or(0)), accepted);
@@ -119,8 +119,8 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     engine_run(options, vec![Box::new(reporters)], interrupted).await
 }
 
-/// Without a contract, and where nobody has chosen scenarios, those that take long are left out, which the reports say.
-fn within_minutes(mut system: System, planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
+/// Without a contract and without `--only`, leaves out long scenarios and notes that in the reports.
+fn without_long_scenarios(mut system: System, planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     if !system.contract.promises.is_empty() || !arguments.only.is_empty() {
         return (system, planned);
     }
@@ -129,12 +129,12 @@ fn within_minutes(mut system: System, planned: Vec<Planned>, arguments: &RunArgs
     let names: BTreeSet<&str> = long.iter().filter(applies).map(|it| it.scenario.info().name).collect();
     if !names.is_empty() {
         let names = names.into_iter().collect::<Vec<_>>().join(",");
-        system.remarks.push(format!("not tried, since it takes longer: --only {names}"));
+        system.remarks.push(format!("not run by default, since it takes longer: --only {names}"));
     }
     (system, planned)
 }
 
-/// Everything that reports the run.
+/// Creates the run's reporters.
 fn reporters(
     arguments: &RunArgs,
     folder: &Folder,
@@ -156,8 +156,8 @@ fn reporters(
     reporters
 }
 
-/// Of a run that ends when something fails.
-const MOST_ROUNDS: u32 = 1000;
+/// Default limit of repetitions with `--until-fail`.
+const MAX_REPETITIONS: u32 = 1000;
 
 fn keep(arguments: &RunArgs) -> Keep {
     match arguments.keep {
@@ -169,12 +169,12 @@ fn keep(arguments: &RunArgs) -> Keep {
 
 pub fn planned(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
     let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
-    let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MOST_ROUNDS } else { 1 });
+    let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MAX_REPETITIONS } else { 1 });
     let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.is_smoke_test());
     plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)
 }
 
-/// What decides how the run goes, besides the system.
+/// Versions of the programs that affect the run, apart from the system itself.
 async fn versions(system: &System, provider: &dyn CommandLineProvider) -> Result<BTreeMap<String, String>, Error> {
     let mut versions = provider.versions(&system.contract).await?;
     versions.insert("gauntlet".to_owned(), env!("CARGO_PKG_VERSION").to_owned());

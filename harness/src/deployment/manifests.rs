@@ -1,5 +1,5 @@
-//! Manifests as people have them: a kustomization, a chart of Helm, a folder of files, one file, or standard input; each
-//! object with its file.
+//! Reads manifests from a kustomization, a Helm chart, a folder, a file or stdin, and records each object's source
+//! file.
 
 use gauntlet_cluster::chart::{self, Chart};
 use gauntlet_cluster::render::{self, Rendered, Renderer};
@@ -11,28 +11,28 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-/// What was read.
+/// Manifests and where they were read from.
 pub struct Read {
     pub manifests: Vec<Manifest>,
     pub by: Renderer,
-    /// What the overlay is to be called.
+    /// The name for the overlay.
     pub overlay: String,
-    /// What a run renders, relative to the contract.
+    /// The path that a run renders, relative to the contract.
     pub path: String,
-    /// Files that this needs beside the contract, relative to it.
+    /// Additional files to write, with paths relative to the contract.
     pub further: Vec<(PathBuf, String)>,
 }
 
 /// The files that make a folder a kustomization.
 const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-const IS_OF_CHART: &str = "templates of Helm are rendered with their whole chart: name its folder";
+const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: name its folder";
 
-/// Where kustomize tells of an object's file.
+/// The annotation in which kustomize records an object's source file.
 const ORIGIN: &str = "config.kubernetes.io/origin";
 
 impl Read {
-    /// The namespace in which most objects live is what people mostly call the system.
+    /// The default system name: the namespace of most objects, or else the overlay's name.
     pub fn system_name(&self) -> String {
         let mut count: BTreeMap<&str, usize> = BTreeMap::new();
         for namespace in self.manifests.iter().filter_map(Manifest::stated_namespace) {
@@ -43,7 +43,7 @@ impl Read {
     }
 }
 
-/// What stands for standard input, as `kubectl apply -f` has it.
+/// The path that means stdin, as in `kubectl apply -f -`.
 pub const STANDARD_INPUT: &str = "-";
 
 /// Whether a path is a kustomization, which takes a program to render.
@@ -56,10 +56,10 @@ pub fn kustomization_of(folder: &Path) -> Option<PathBuf> {
     KUSTOMIZATIONS.iter().map(|name| folder.join(name)).find(|path| path.is_file())
 }
 
-/// Reads what is written to this program; and the text itself. `namespace` is for objects that name none.
+/// Reads manifests from stdin and also returns the raw text. `namespace` is for objects that set none.
 ///
 /// # Errors
-/// It is no list of Kubernetes objects.
+/// The input is not a list of Kubernetes objects.
 pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Error> {
     let text =
         std::io::read_to_string(std::io::stdin()).map_err(|error| render::unreadable("standard input", &error))?;
@@ -85,7 +85,7 @@ pub async fn read(from: &Path, into: &Path, values: &[PathBuf], namespace: Optio
         return Ok(Read { manifests: placed(read.manifests, namespace), ..read });
     }
     if !values.is_empty() {
-        return Err(Error::input(format!("--values is for charts of Helm, and {} is none", from.display())));
+        return Err(Error::input(format!("--values is for Helm charts, and {} is not one", from.display())));
     }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
@@ -112,7 +112,7 @@ pub async fn read(from: &Path, into: &Path, values: &[PathBuf], namespace: Optio
     read(manifests, Renderer::File(from.to_owned()), path, vec![(beside.join(KUSTOMIZATIONS[0]), text)])
 }
 
-/// Of an object that is there several times the last one, as `kubectl apply -f` leaves it on a cluster.
+/// Keeps only the last of duplicate objects, as `kubectl apply -f` does.
 fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
     let id = |it: &Manifest| [it.group(), it.kind(), it.namespace(), it.name()].map(str::to_owned);
     let last: BTreeMap<[String; 4], usize> = manifests.iter().enumerate().map(|(n, it)| (id(it), n)).collect();
@@ -120,7 +120,7 @@ fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
     manifests.into_iter().enumerate().filter(|(n, it)| is_kept(*n, it)).map(|(_, manifest)| manifest).collect()
 }
 
-/// The contract has a rendered copy beside it.
+/// Converts a rendered chart. A rendered copy is stored beside the contract.
 fn of_chart(chart: Chart, found: &Path, into: &Path) -> Read {
     let Chart { name, documents, by } = chart;
     let copy = Path::new("deploy").join(format!("{name}.yaml"));
@@ -133,8 +133,8 @@ fn of_chart(chart: Chart, found: &Path, into: &Path) -> Read {
     Read { manifests, by, overlay: name, path, further: vec![(copy, text)] }
 }
 
-/// Every manifest of a folder, as `kubectl apply -f` reads it; where it has none itself, those of the folders in it. In the
-/// order of their paths.
+/// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
+/// path.
 fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let found = files_in(folder)?;
     let named = |names: &[&str]| {
@@ -143,7 +143,7 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     };
     if let Some(file) = named(&[chart::CHART]) {
         let folder = file.parent().unwrap_or(folder).display().to_string();
-        return Err(Error::input(format!("{} belongs to a chart of Helm, not to manifests", file.display()))
+        return Err(Error::input(format!("{} belongs to a Helm chart, not to manifests", file.display()))
             .hint(format!("name the chart's folder: {folder}")));
     }
     let is_manifest = |path: &&PathBuf| {
@@ -155,7 +155,7 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
         return Ok(own);
     }
     if let Some(overlay) = named(&KUSTOMIZATIONS).and_then(|file| file.parent()) {
-        return Err(Error::input(format!("{} has overlays below it and is none", folder.display()))
+        return Err(Error::input(format!("{} contains overlays, but is not one itself", folder.display()))
             .hint(format!("name one of them: {} is the first", overlay.display())));
     }
     let files: Vec<PathBuf> = found.iter().filter(is_manifest).cloned().collect();
@@ -166,7 +166,7 @@ fn manifests_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     }
 }
 
-/// Files of a folder and of those below it, without hidden ones. Links to folders are not followed, as they may lead back.
+/// Lists files recursively, without hidden ones. Symlinks to folders are not followed, since they may form cycles.
 fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let doing = || format!("cannot read {}", folder.display());
     let mut files = Vec::new();
@@ -186,26 +186,26 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 
 async fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
     let shown = relative(path, into);
-    let objects = render::render(path, None).await.map_err(|trouble| match is_template(path) {
-        true => trouble.hint(IS_OF_CHART),
-        false => trouble,
+    let objects = render::render(path, None).await.map_err(|error| match is_template(path) {
+        true => error.hint(IS_OF_CHART),
+        false => error,
     })?;
     Ok(objects.objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect())
 }
 
-/// Whether a file that cannot be read may be what Helm makes manifests from.
+/// Whether an unparsable file may be a Helm template.
 fn is_template(path: &Path) -> bool {
     std::fs::read_to_string(path).is_ok_and(|text| text.contains("{{"))
 }
 
-/// Renders a kustomization, asking for the file that each object comes from.
+/// Renders a kustomization with the source file of each object.
 async fn kustomization(folder: &Path, into: &Path) -> Result<(Vec<Manifest>, Renderer), Error> {
-    let asking = temporary();
-    let told = origins(&[folder.to_owned()], &[], &asking).await;
-    let _ = std::fs::remove_dir_all(&asking);
+    let scratch = temporary();
+    let result = origins(&[folder.to_owned()], &[], &scratch).await;
+    let _ = std::fs::remove_dir_all(&scratch);
     let shown = relative(folder, into);
-    let Ok((asked, Rendered { objects, by })) = told else {
-        // In its own words, where it does not render.
+    let Ok((asked, Rendered { objects, by })) = result else {
+        // Render it directly, so that an error refers to the user's kustomization.
         let Rendered { objects, by } = render::render(folder, None).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
@@ -216,19 +216,20 @@ async fn kustomization(folder: &Path, into: &Path) -> Result<(Vec<Manifest>, Ren
     Ok((objects.into_iter().map(manifest).collect(), by))
 }
 
-/// What a kustomization consists of, without what it makes of it. `namespace` is for objects that name none.
+/// Renders the resources and components of a kustomization without its own patches. `namespace` is for objects that set
+/// none.
 ///
 /// # Errors
-/// It does not render.
+/// Rendering fails.
 pub async fn without_patches(
     resources: &[PathBuf],
     components: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
-    let asking = temporary();
-    let told = origins(resources, components, &asking).await;
-    let _ = std::fs::remove_dir_all(&asking);
-    let (_, Rendered { objects, .. }) = told?;
+    let scratch = temporary();
+    let result = origins(resources, components, &scratch).await;
+    let _ = std::fs::remove_dir_all(&scratch);
+    let (_, Rendered { objects, .. }) = result?;
     let manifest = |mut object: Value| {
         taken_origin(&mut object);
         Manifest { object, file: String::new() }
@@ -240,21 +241,21 @@ fn temporary() -> PathBuf {
     std::env::temp_dir().join(format!("gauntlet-init-{}", uuid::Uuid::new_v4()))
 }
 
-/// Resources with the origins of their objects, and the folder that these are relative to.
-async fn origins(resources: &[PathBuf], components: &[PathBuf], asking: &Path) -> Result<(PathBuf, Rendered), Error> {
-    let doing = || format!("cannot use {}", asking.display());
-    std::fs::create_dir_all(asking).with_context(doing)?;
-    let asking = asking.canonicalize().with_context(doing)?;
+/// Renders resources with origin annotations. Also returns the folder that the origins are relative to.
+async fn origins(resources: &[PathBuf], components: &[PathBuf], scratch: &Path) -> Result<(PathBuf, Rendered), Error> {
+    let doing = || format!("cannot use {}", scratch.display());
+    std::fs::create_dir_all(scratch).with_context(doing)?;
+    let scratch = scratch.canonicalize().with_context(doing)?;
     let [resources, components] =
-        [resources, components].map(|paths| paths.iter().map(|path| relative(path, &asking)).collect::<Vec<String>>());
+        [resources, components].map(|paths| paths.iter().map(|path| relative(path, &scratch)).collect::<Vec<String>>());
     let text = json!({"resources": resources, "components": components, "buildMetadata": ["originAnnotations"]});
     let text = text.to_string();
-    std::fs::write(asking.join(KUSTOMIZATIONS[0]), text).with_context(doing)?;
-    let rendered = render::render(&asking, None).await?;
-    Ok((asking, rendered))
+    std::fs::write(scratch.join(KUSTOMIZATIONS[0]), text).with_context(doing)?;
+    let rendered = render::render(&scratch, None).await?;
+    Ok((scratch, rendered))
 }
 
-/// Takes the note of its origin out of an object. What was generated comes from the kustomization that says so.
+/// Removes and returns an object's origin annotation. A generated object's origin is the kustomization that defines it.
 fn taken_origin(object: &mut Value) -> Option<String> {
     let metadata = object.get_mut("metadata")?.as_object_mut()?;
     let annotations = metadata.get_mut("annotations")?.as_object_mut()?;
@@ -267,7 +268,7 @@ fn taken_origin(object: &mut Value) -> Option<String> {
     ["path", "configuredIn"].iter().find_map(|key| origin[*key].as_str()).filter(|_| local).map(str::to_owned)
 }
 
-/// A path as seen from a folder; both are absolute.
+/// `path` relative to the folder `from`; both must be absolute.
 pub fn relative(path: &Path, from: &Path) -> String {
     let (path, from) = (plain(path), plain(from));
     let shared = path.components().zip(from.components()).take_while(|(a, b)| a == b).count();
@@ -277,7 +278,7 @@ pub fn relative(path: &Path, from: &Path) -> String {
     if path.as_os_str().is_empty() { ".".to_owned() } else { path.display().to_string() }
 }
 
-/// The same path without `.` and `..`.
+/// Normalizes a path by resolving `.` and `..` lexically.
 pub fn plain(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for component in path.components() {
@@ -326,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn of_an_object_that_is_there_twice_the_last_one_is_applied() {
+    fn the_last_of_duplicate_objects_is_applied() {
         let manifest = |kind: &str, name: &str, file: &str| Manifest {
             object: json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}}),
             file: file.to_owned(),
@@ -369,8 +370,8 @@ mod tests {
             let path = folder.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
-            let trouble = manifests_in(folder.path()).unwrap_err();
-            assert!(trouble.hints[0].contains(hint), "{trouble}");
+            let error = manifests_in(folder.path()).unwrap_err();
+            assert!(error.hints[0].contains(hint), "{error}");
         }
     }
 
@@ -380,17 +381,13 @@ mod tests {
         for (text, hints) in [("metadata:\n  name: {{ .Release.Name }}\n", 1), ("metadata: [\n", 0)] {
             let path = folder.path().join("a.yaml");
             std::fs::write(&path, text).unwrap();
-            let trouble = file(&path, folder.path()).await.map(|_| ()).unwrap_err();
-            assert_eq!(
-                trouble.hints.iter().filter(|hint| hint.contains("name its folder")).count(),
-                hints,
-                "{trouble}"
-            );
+            let error = file(&path, folder.path()).await.map(|_| ()).unwrap_err();
+            assert_eq!(error.hints.iter().filter(|hint| hint.contains("name its folder")).count(), hints, "{error}");
         }
     }
 
     #[test]
-    fn the_note_of_its_origin_is_taken_out_of_an_object() {
+    fn the_origin_annotation_is_removed() {
         for (origin, expected) in [
             ("path: ../base/all.yaml\n", Some("../base/all.yaml")),
             (

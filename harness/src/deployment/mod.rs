@@ -1,7 +1,7 @@
-//! What a run deploys: a bundled system, a folder with a contract, or manifests that have none.
+//! Resolves what a run deploys: a bundled system, a folder with a contract, or manifests without one.
 //!
 //! - [`manifests`]: manifests as objects, each with its file
-//! - [`namespace`]: that of objects which name none
+//! - [`namespace`]: advice on `--namespace` for objects that set none
 
 pub mod manifests;
 pub mod namespace;
@@ -25,10 +25,10 @@ use scenarios::registry;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The deployment that a run is told to try. `pulls_images` says whether its clusters run real images.
+/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters run real images.
 ///
 /// # Errors
-/// There is nothing of that name, or it cannot be read.
+/// The deployment does not exist or cannot be read.
 pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
     let mut system = named(arguments, pulls_images).await?;
     if let Some(from) = &arguments.from {
@@ -114,7 +114,7 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
         }
         if reason.trim().is_empty() {
             return Err(
-                Error::input(format!("--accept {id}: there is no reason")).hint(format!("--accept '{id}=REASON'"))
+                Error::input(format!("--accept {id}: a reason is required")).hint(format!("--accept '{id}=REASON'"))
             );
         }
         let promise = contract.promise_of(id);
@@ -135,10 +135,10 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
     given.iter().map(accepted).collect()
 }
 
-/// Checks what `--disable` was given.
+/// Validates the ids given to `--disable`.
 ///
 /// # Errors
-/// It is nothing that is expected of every deployment, or a promise of the contract says the same.
+/// An id is not an expectation, or a promise of the contract covers it.
 pub fn check_disabled(contract: &Contract, given: &[String]) -> Result<(), Error> {
     for id in given {
         check_expectation(id)?;
@@ -151,10 +151,10 @@ pub fn check_disabled(contract: &Contract, given: &[String]) -> Result<(), Error
     Ok(())
 }
 
-/// Checks one id that `--disable` was given.
+/// Validates one id given to `--disable`.
 ///
 /// # Errors
-/// It is nothing that is expected of every deployment.
+/// The id is not an expectation.
 pub fn check_expectation(id: &str) -> Result<(), Error> {
     let known = expectation::ALL.map(|expected| expected.id);
     if known.contains(&id) {
@@ -187,16 +187,16 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
 pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<Deployment<'a>, Error> {
     contract.deployment(name).ok_or_else(|| {
         let name = name.unwrap_or("default");
-        let trouble = Error::input(format!("{} has no overlay called `{name}`", contract.name.value));
+        let error = Error::input(format!("{} has no overlay called `{name}`", contract.name.value));
         let known = contract.overlays.keys().map(String::as_str);
-        suggest::sentence(name, known).into_iter().fold(trouble, Error::hint)
+        suggest::sentence(name, known).into_iter().fold(error, Error::hint)
     })
 }
 
 /// Makes sure that this machine has the program that renders these manifests, where they need one.
 ///
 /// # Errors
-/// It is missing, and cannot or must not be installed.
+/// The program is missing, and cannot or must not be installed.
 pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), Error> {
     if manifests::is_kustomization(manifests) {
         host::ensure_renderer(no_install).await
@@ -230,14 +230,15 @@ async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -
     remarks.extend(advice.map(|advice| format!("objects refer to others in another namespace: {advice}")));
     let nodes = apart::nodes_needed(&objects);
     if arguments.nodes.is_none() && u64::from(nodes) > apart::LEAST {
-        remarks.push(format!("its pods need {nodes} nodes to be restarted and drained; --nodes tries fewer"));
+        remarks
+            .push(format!("its pods need {nodes} nodes to be restarted and drained; use --nodes to test with fewer"));
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
     system.left_out = left_out;
     Ok(system)
 }
 
-/// Scenarios are chosen with `--only`.
+/// The error for an unknown deployment. Suggests `--only` if the name matches a scenario.
 fn unknown(named: &str) -> Error {
     let error = Error::input(format!("`{named}` is not a folder, a file or a bundled system"));
     if registry::all().iter().any(|scenario| scenario.info().name.contains(named)) {

@@ -1,17 +1,16 @@
-//! When it would help to name a namespace for objects that name none.
+//! Suggests `--namespace` when objects without a namespace refer to objects in one.
 
 use gauntlet_core::lint::Problem;
 use std::collections::BTreeMap;
 
-/// How objects that name no namespace find what they refer to; nothing where that is not the problem. Of several namespaces the one
-/// that most problems lead to.
+/// Suggests the `--namespace` that resolves the most problems; `None` if no problem is caused by a missing namespace.
 pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String> {
     let mut count: BTreeMap<&str, usize> = BTreeMap::new();
     for namespace in problems.filter_map(Problem::namespace) {
         *count.entry(namespace).or_default() += 1;
     }
     let (namespace, _) = count.into_iter().max_by_key(|(_, problems)| *problems)?;
-    Some(format!("`--namespace {namespace}` puts what names no namespace there"))
+    Some(format!("`--namespace {namespace}` puts objects without a namespace there"))
 }
 
 #[cfg(test)]
@@ -26,7 +25,7 @@ mod tests {
         Manifest { object, file: "f".to_owned() }
     }
 
-    /// A Deployment that names no namespace, and its settings in one.
+    /// Uses a Deployment without a namespace whose ConfigMap has one.
     #[test]
     fn the_option_is_advised_where_it_helps_and_only_there() {
         let all = || {
@@ -41,7 +40,7 @@ mod tests {
             let mistakes = lint::mistakes(&Manifests::of(&manifests));
             advice(mistakes.iter().map(|mistake| &mistake.problem))
         };
-        let expected = "`--namespace shop` puts what names no namespace there";
+        let expected = "`--namespace shop` puts objects without a namespace there";
         assert_eq!([None, Some("shop"), Some("other")].map(advised), [Some(expected.to_owned()), None, None]);
     }
 }

@@ -1,5 +1,5 @@
-//! The bundled systems are files inside the program. Tools that render overlays read files, so they are written to the user's
-//! cache, once for each version of them.
+//! The bundled systems are embedded in the binary. Renderers need real files, so each version is unpacked once into the
+//! user's cache.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
@@ -11,8 +11,8 @@ type File = (&'static str, &'static [u8]);
 
 const FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
-/// Writes the bundled systems below `cache` and gives the folder that has them. What is there already and has not changed
-/// stays as it is, so that programs which start at the same time do not disturb each other.
+/// Writes the bundled systems below `cache` and returns their folder. Unchanged files are not rewritten, so that
+/// concurrent processes do not interfere.
 ///
 /// # Errors
 /// A file cannot be written.
@@ -21,7 +21,7 @@ pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
     let _unpacking = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let mut hasher = DefaultHasher::new();
     FILES.hash(&mut hasher);
-    // Names the version only: the contents are compared.
+    // The hash only names the folder: file contents are still compared.
     let folder = cache.join(format!("systems-{:016x}", hasher.finish()));
     for (name, content) in FILES {
         let path = folder.join(name);
@@ -30,7 +30,7 @@ pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
         }
         let parent = path.parent().unwrap_or(&folder);
         std::fs::create_dir_all(parent)?;
-        // Whoever reads at the same time sees the whole file or none.
+        // Rename atomically, so that a concurrent reader sees the whole file or none.
         let unfinished = path.with_extension(format!("{}.unfinished", std::process::id()));
         std::fs::write(&unfinished, content)?;
         std::fs::rename(&unfinished, &path)?;
@@ -38,7 +38,8 @@ pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
     Ok(folder)
 }
 
-/// Where this user's programs keep what they can make again. Who has no home directory, such as a service, gets the machine's.
+/// Gauntlet's folder in the user's cache directory, or in `/var/cache` for a user without a home directory, such as a
+/// service.
 pub fn cache(variable: impl Fn(&str) -> Option<PathBuf>) -> PathBuf {
     let set = |name| variable(name).filter(|path| path.is_absolute());
     let user = set("XDG_CACHE_HOME").or_else(|| Some(set("HOME")?.join(".cache")));
@@ -50,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_changed_in_the_cache_is_written_again() {
+    fn modified_cache_files_are_rewritten() {
         let cache = tempfile::tempdir().unwrap();
         let folder = unpack(cache.path()).unwrap();
         let contract = folder.join("cordum/system.yaml");

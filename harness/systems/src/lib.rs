@@ -1,4 +1,4 @@
-//! Finds systems under test: the bundled ones by name, anybody's own by the folder of their contract.
+//! Finds systems under test: bundled ones by name, others by the folder of their contract.
 //!
 //! The bundled systems are compiled into the program ([`bundled`]), which needs nothing beside it. A program that was built in
 //! a checkout and runs there uses the files of that checkout, so that errors name the file to edit.
@@ -14,14 +14,14 @@ use std::path::{Path, PathBuf};
 /// The file that makes a folder a system.
 pub const CONTRACT: &str = "system.yaml";
 
-/// A system under test and where it lies.
+/// A system under test and its folder.
 #[derive(Debug)]
 pub struct Found {
     pub contract: Contract,
     pub folder: PathBuf,
 }
 
-/// Names a folder of systems to use in place of the bundled ones.
+/// The environment variable for a folder of systems to use instead of the bundled ones.
 pub const FOLDER_VARIABLE: &str = "GAUNTLET_SYSTEMS";
 
 /// The folder of the bundled systems.
@@ -66,7 +66,7 @@ fn names_in(folder: &Path) -> Vec<String> {
 /// Loads a system: a bundled one by its name, or the one whose contract lies in a folder.
 ///
 /// # Errors
-/// There is no such system, or its contract is wrong: every mistake with its position.
+/// There is no such system, or its contract is invalid; the error lists every problem with its position.
 pub fn load(system: &str) -> Result<Found, Error> {
     let bundled = folder();
     let Some(folder) = find(system, bundled.as_deref().ok()) else { return Err(unknown(system, &bundled?)) };
@@ -104,11 +104,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_bundled_system_has_a_contract_that_holds() {
+    fn every_bundled_system_has_a_valid_contract() {
         let names = names().unwrap();
         assert!(!names.is_empty());
         for name in names {
-            let found = load(&name).unwrap_or_else(|trouble| panic!("{trouble}"));
+            let found = load(&name).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(found.contract.name.value, name, "a system's folder has its name");
         }
     }
@@ -127,13 +127,13 @@ mod tests {
 
     #[test]
     fn a_folder_without_systems_is_named() {
-        let trouble = unknown("cordum", Path::new("/no/systems"));
-        assert_eq!(trouble.hints, ["GAUNTLET_SYSTEMS names /no/systems, which has no systems"]);
+        let error = unknown("cordum", Path::new("/no/systems"));
+        assert_eq!(error.hints, ["GAUNTLET_SYSTEMS names /no/systems, which has no systems"]);
     }
 
     #[test]
-    fn a_slip_of_the_finger_gets_the_name_that_was_meant() {
-        let trouble = load("cordun").unwrap_err();
-        assert_eq!(trouble.hints, ["did you mean `cordum`?"]);
+    fn a_misspelt_system_gets_a_suggestion() {
+        let error = load("cordun").unwrap_err();
+        assert_eq!(error.hints, ["did you mean `cordum`?"]);
     }
 }

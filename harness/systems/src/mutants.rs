@@ -1,4 +1,4 @@
-//! Mutants of a system: its overlays, each broken in one way on purpose, and the check that has to notice it.
+//! Mutants of a system: overlays that are each deliberately broken in one way, and the check that must detect each.
 //!
 //! A mutant is a kustomization in `mutants/SCENARIO/NAME` beside the contract. Annotations of its metadata say more:
 //!
@@ -32,13 +32,13 @@ pub struct Mutant {
 }
 
 impl Mutant {
-    /// `SCENARIO/NAME`, as command lines have it.
+    /// `SCENARIO/NAME`, as used on the command line.
     pub fn id(&self) -> String {
         format!("{}/{}", self.scenario, self.name)
     }
 
-    /// Whether this check may be the one that notices it, whatever its promise. A mutant that does not come up says nothing of the
-    /// scenario that it is filed under, unless it names that check or the scenario is about coming up.
+    /// Whether this check counts as detecting the mutant, regardless of its promise. A failure to start does not count,
+    /// unless the mutant names that check or its scenario is `deployment.ready`.
     pub fn is_noticed_by(&self, check: &Check) -> bool {
         const OF_SET_UP: [&str; 3] = [names::MANIFESTS_ACCEPTED, names::WORKLOAD_STARTS, names::JOB_ENDS];
         let is_of_set_up = OF_SET_UP.contains(&check.id.name()) && check.situation == Some(Situation::NoFault);
@@ -55,8 +55,9 @@ impl Mutant {
             .map_err(|error| Error::input(format!("cannot read {}: {error}", file.display())))?;
         let parsed: Value =
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
-        let said = |annotation: &str| parsed["metadata"]["annotations"][annotation].as_str().map(str::to_owned);
-        let (promise, check, overlay) = (said(BREAKS), said(CHECK), said(OVERLAY));
+        let annotation_of =
+            |annotation: &str| parsed["metadata"]["annotations"][annotation].as_str().map(str::to_owned);
+        let (promise, check, overlay) = (annotation_of(BREAKS), annotation_of(CHECK), annotation_of(OVERLAY));
         Ok(Self { scenario: scenario.to_owned(), name: name.to_owned(), folder, promise, check, overlay })
     }
 }
@@ -64,7 +65,7 @@ impl Mutant {
 /// Every mutant of the system in a folder, by scenario and name.
 ///
 /// # Errors
-/// One of them has no kustomization, or that is no YAML.
+/// A mutant's kustomization is missing or is not valid YAML.
 pub fn mutants(folder: &Path) -> Result<Vec<Mutant>, Error> {
     let root = folder.join("mutants");
     names(&root).iter().map(|(scenario, name)| Mutant::read(&root, scenario, name)).collect()
@@ -73,7 +74,7 @@ pub fn mutants(folder: &Path) -> Result<Vec<Mutant>, Error> {
 /// The mutant with that id.
 ///
 /// # Errors
-/// There is none, or its kustomization is no YAML.
+/// There is no such mutant, or its kustomization is not valid YAML.
 pub fn mutant(folder: &Path, id: &str) -> Result<Mutant, Error> {
     let root = folder.join("mutants");
     let known = names(&root);
@@ -85,7 +86,7 @@ pub fn mutant(folder: &Path, id: &str) -> Result<Mutant, Error> {
     Err(suggest::sentence(id, known.iter().map(String::as_str)).into_iter().fold(error, Error::hint))
 }
 
-/// Scenario and name of each, sorted.
+/// Scenario and name of each mutant, sorted.
 fn names(root: &Path) -> Vec<(String, String)> {
     let list = |path: &Path| -> Vec<String> {
         let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
@@ -112,15 +113,15 @@ mod tests {
     }
 
     #[test]
-    fn a_mutant_says_in_annotations_what_has_to_notice_it() {
+    fn annotations_name_the_promise_check_and_overlay() {
         let annotated = "metadata: {annotations: {gauntlet.test/breaks: p, gauntlet.test/check: a.b/c, gauntlet.test/overlay: staging}}";
         let root = system(&[("a.b/two", "resources: []"), ("a.b/one", annotated)]);
         let found = mutants(root.path()).unwrap();
         let ids: Vec<String> = found.iter().map(Mutant::id).collect();
         assert_eq!(ids, ["a.b/one", "a.b/two"]);
-        let said = |mutant: &Mutant| [&mutant.promise, &mutant.check, &mutant.overlay].map(Clone::clone);
-        assert_eq!(said(&found[0]), ["p", "a.b/c", "staging"].map(|text| Some(text.to_owned())));
-        assert_eq!(said(&found[1]), [None, None, None]);
+        let annotations = |mutant: &Mutant| [&mutant.promise, &mutant.check, &mutant.overlay].map(Clone::clone);
+        assert_eq!(annotations(&found[0]), ["p", "a.b/c", "staging"].map(|text| Some(text.to_owned())));
+        assert_eq!(annotations(&found[1]), [None, None, None]);
         assert_eq!(mutant(root.path(), "a.b/two").unwrap(), found[1]);
     }
 

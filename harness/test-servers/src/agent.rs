@@ -1,4 +1,4 @@
-//! The agent itself as processes, as it runs in pods.
+//! Runs the agent as a local process, as it runs in pods.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ impl Agent {
         command
     }
 
-    /// The JSON that it prints when it is called with these arguments.
+    /// Runs the agent with these arguments and parses its JSON output.
     pub fn json(self, args: &[&str], env: &[(String, String)]) -> Value {
         let output = self.command(args).envs(env.iter().cloned()).output().unwrap();
         assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
@@ -33,7 +33,7 @@ impl Agent {
     }
 }
 
-/// A workload under its control interface.
+/// A running workload client, driven through its control interface.
 pub struct Workload {
     agent: Agent,
     port: u16,
@@ -63,7 +63,7 @@ impl Workload {
         workload
     }
 
-    /// The answer to `agent control WORD`, or what it complained of.
+    /// Runs `agent control WORD` and returns its output, or its error output.
     pub fn say(&self, word: &str) -> Result<String, String> {
         let address = format!("127.0.0.1:{}", self.port);
         let output = self.agent.command(&["control", word, "--addr", &address]).output().unwrap();

@@ -1,5 +1,5 @@
-//! Servers in containers of Docker's engine, in images made of what this machine's packages installed: no registry is
-//! needed. Containers and images go with the test.
+//! Servers in Docker containers. Images are built from this machine's installed programs, so no registry is needed.
+//! Containers and images are removed when the test ends.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,20 +13,20 @@ use tokio::runtime::Runtime;
 
 use super::{await_that, free_port, require, strings};
 
-/// By this label containers of these tests are known, should a test be killed.
+/// Identifies the containers of these tests, in case a test is killed.
 const LABEL: &str = "gauntlet.test/contained";
 
-/// How long a server may take to end when it is asked to.
-const PATIENCE_SECONDS: i32 = 20;
+/// Time that a server gets to exit after SIGTERM.
+const STOP_TIMEOUT_SECONDS: i32 = 20;
 
-/// Ends the current test as ignored unless containers of these servers can be made here.
+/// Ends the current test as ignored unless Docker and the servers' programs are available.
 pub fn require_all() {
     let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
     live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
     require(&["redis-server", "nats-server"]);
 }
 
-/// What a server is asked to do with its data.
+/// Where a server stores its data.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Data {
     OnDisk,
@@ -91,14 +91,15 @@ impl Server {
         vec![variable("REDIS_URL", "redis"), variable("NATS_URL", "nats")]
     }
 
-    /// SIGTERM, and ended when this returns.
+    /// Sends SIGTERM and waits for the server to exit.
     pub fn stop(&self) {
-        let stopped = self.container().stop_with_timeout(Some(PATIENCE_SECONDS));
+        let stopped = self.container().stop_with_timeout(Some(STOP_TIMEOUT_SECONDS));
         self.runtime.block_on(stopped).expect("the container stops");
         self.assert_ended();
     }
 
-    /// SIGKILL, and ended when this returns: the library can only ask politely first.
+    /// Sends SIGKILL and waits for the server to exit. Uses `docker kill`, since the library always sends SIGTERM
+    /// first.
     pub fn kill(&self) {
         docker(&["kill", "--signal", "KILL", self.container().id()]);
         await_that("the server is dead", Duration::from_secs(10), || {
@@ -108,21 +109,21 @@ impl Server {
     }
 
     fn assert_ended(&self) {
-        assert!(!self.is_running(), "the server runs on");
+        assert!(!self.is_running(), "the server is still running");
         let reached = std::net::TcpStream::connect(("127.0.0.1", self.port));
-        assert!(reached.is_err(), "somebody answers in its place");
+        assert!(reached.is_err(), "another process listens on its port");
     }
 
     fn is_running(&self) -> bool {
         self.runtime.block_on(self.container().is_running()).expect("the engine answers")
     }
 
-    /// What was stopped or killed goes on with the data that it had.
+    /// Restarts a stopped or killed server with its data.
     pub fn start(&self) {
         self.runtime.block_on(self.container().start()).expect("the container starts again");
     }
 
-    /// A server without data takes the place of one that was stopped or killed.
+    /// Replaces a stopped or killed server with an empty one.
     pub fn start_empty(&mut self) {
         let old = self.container.take().expect("a container");
         self.runtime.block_on(old.rm()).expect("the container is removed");
@@ -134,7 +135,7 @@ impl Server {
     }
 
     pub fn unpause(&self) {
-        self.runtime.block_on(self.container().unpause()).expect("the container goes on");
+        self.runtime.block_on(self.container().unpause()).expect("the container resumes");
     }
 
     fn container(&self) -> &ContainerAsync<GenericImage> {
@@ -171,15 +172,15 @@ fn build(runtime: &Runtime, image: &str, program: &str) -> GenericImage {
     runtime.block_on(made).expect("the image is built")
 }
 
-/// What `ldd` lists with a path; nothing of a program that is linked with none.
+/// The library paths that `ldd` lists; empty for a statically linked program.
 fn libraries(program: &Path) -> Vec<String> {
     let output = Command::new("ldd").arg(program).output().expect("ldd starts");
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    let words = said.split_whitespace().filter(|word| word.starts_with('/') && Path::new(word).is_file());
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    let words = stdout.split_whitespace().filter(|word| word.starts_with('/') && Path::new(word).is_file());
     words.map(str::to_owned).collect()
 }
 
-/// The file itself where there is a link.
+/// Copies a file, following symlinks.
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to.parent().unwrap()).unwrap();
     std::fs::copy(from, to).unwrap();

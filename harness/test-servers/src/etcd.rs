@@ -1,4 +1,4 @@
-//! Clusters of etcd on loopback, by Debian's programs.
+//! etcd clusters on loopback, using Debian's binaries.
 
 use std::path::Path;
 use std::process::Command;
@@ -22,7 +22,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// So many members, which have found each other.
+    /// Starts a cluster of `members` members and waits until it is healthy.
     pub fn start(members: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let ports: Vec<(String, u16, u16)> =
@@ -65,13 +65,13 @@ impl Cluster {
         self.members[member].process = process;
     }
 
-    /// Saves what the first member has.
+    /// Saves a snapshot of the first member.
     pub fn save(&self, file: &Path) {
         let endpoint = format!("--endpoints={}", url(self.members[0].client_port));
         etcdctl(&[&endpoint, "snapshot", "save", file.to_str().unwrap()]);
     }
 
-    /// Puts what was saved in the place of the data of a cluster with one member.
+    /// Replaces the data of a single-member cluster with a snapshot.
     pub fn restore(&mut self, file: &Path) {
         assert_eq!(self.members.len(), 1, "each member has data of its own");
         self.kill(0);

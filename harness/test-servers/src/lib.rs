@@ -29,7 +29,7 @@ pub fn require(programs: &[&str]) {
     live_test::require(missing.is_empty(), &format!("needs {}", missing.join(", ")));
 }
 
-/// On a thread of its own: the test may be within a runtime.
+/// Installs the stores' programs on a separate thread, since the test may already be inside a runtime.
 fn install() {
     let stores = programs::REDIS.into_iter().chain(programs::NATS).chain(programs::POSTGRES).chain(programs::ETCD);
     let stores: Vec<Program> = stores.collect();
@@ -37,8 +37,8 @@ fn install() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         runtime.block_on(host::ensure_programs(&stores, false))
     });
-    if let Err(trouble) = installing.join().unwrap() {
-        eprintln!("{trouble}");
+    if let Err(error) = installing.join().unwrap() {
+        eprintln!("{error}");
     }
 }
 
@@ -46,11 +46,11 @@ fn install() {
 /// which would otherwise take a port between its choice and its use.
 const PORTS: std::ops::Range<u16> = 12_000..28_000;
 
-/// A port that nobody listens on at this moment and that this process gives to nobody else.
+/// A port that is currently unused and that this process has not handed out before.
 pub fn free_port() -> u16 {
     static GIVEN: AtomicU32 = AtomicU32::new(0);
     let size = u32::from(PORTS.end - PORTS.start);
-    // Test programs that run side by side begin far from each other.
+    // Concurrent test processes start at distant offsets.
     let first = std::process::id().wrapping_mul(257) % size;
     (0..size)
         .map(|_| PORTS.start + ((first + GIVEN.fetch_add(1, Ordering::Relaxed)) % size) as u16)
@@ -66,7 +66,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts it with its output in a log within `folder`. It dies with the thread that started it, too.
+    /// Starts the program with its output logged in `folder`. It is also killed when the calling thread exits.
     pub fn start(name: &str, folder: &Path, program: &str, args: &[String], env: &[(String, String)]) -> Self {
         let log = folder.join(format!("{name}.log"));
         let output = File::options().create(true).append(true).open(&log).unwrap();
@@ -82,24 +82,24 @@ impl Process {
         Self { child, name: name.into(), log }
     }
 
-    /// Of the program itself: what starts it puts it in its own place.
+    /// The program's own PID, since `setpriv` execs it.
     pub fn id(&self) -> i32 {
         self.child.id() as i32
     }
 
-    /// SIGKILL, and gone when this returns.
+    /// Sends SIGKILL and waits for the process to exit.
     pub fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 
-    /// TERM; the exit code.
+    /// Sends SIGTERM and returns the exit code.
     pub fn terminate(&mut self) -> Option<i32> {
         self.signal(Signal::SIGTERM);
         self.child.wait().unwrap().code()
     }
 
-    /// Stops it in its tracks: it keeps its connections and answers nothing.
+    /// Sends SIGSTOP: the process keeps its connections but does not respond.
     pub fn freeze(&self) {
         self.signal(Signal::SIGSTOP);
     }
@@ -112,14 +112,14 @@ impl Process {
         nix::sys::signal::kill(nix::unistd::Pid::from_raw(self.id()), signal).unwrap();
     }
 
-    /// Waits for its end.
+    /// Waits for the process to exit.
     pub fn exit_code(&mut self) -> Option<i32> {
         await_that(&format!("{} ends", self.name), Duration::from_secs(20), || {
             self.child.try_wait().unwrap().map(|status| status.code()).ok_or("it runs".into())
         })
     }
 
-    /// Its exit code, where it has ended.
+    /// The exit code, if the process has exited.
     pub fn ended(&mut self) -> Option<Option<i32>> {
         self.child.try_wait().unwrap().map(|status| status.code())
     }
@@ -155,14 +155,14 @@ impl Drop for Guarded {
     }
 }
 
-/// Asks until there is an answer. Panics with what was last seen when the deadline passes.
+/// Polls until `ask` succeeds. Panics with the last error when the deadline passes.
 pub fn await_that<T>(what: &str, deadline: Duration, mut ask: impl FnMut() -> Result<T, String>) -> T {
     let until = Instant::now() + deadline;
     loop {
         match ask() {
             Ok(answer) => return answer,
             Err(last) if Instant::now() >= until => {
-                panic!("awaited in vain for {deadline:?}: {what}; last seen: {last}")
+                panic!("timed out after {deadline:?} waiting until {what}; last seen: {last}")
             }
             Err(_) => std::thread::sleep(Duration::from_millis(100)),
         }
@@ -218,7 +218,7 @@ pub fn strings(args: &[&str]) -> Vec<String> {
     args.iter().map(|arg| (*arg).to_owned()).collect()
 }
 
-/// The answer to a plain GET on loopback, head and all.
+/// The response to a plain GET on loopback, including headers.
 pub fn http_get(port: u16, path: &str) -> std::io::Result<String> {
     use std::io::{Read, Write};
     let mut stream = std::net::TcpStream::connect(("127.0.0.1", port))?;
@@ -229,7 +229,7 @@ pub fn http_get(port: u16, path: &str) -> std::io::Result<String> {
     Ok(text)
 }
 
-/// Whether the gRPC health service on a port of loopback reports `SERVING`. Panics where nobody answers.
+/// Whether the gRPC health service on a loopback port reports `SERVING`. Panics if there is no response.
 pub fn grpc_serving(port: u16) -> bool {
     use tonic_health::ServingStatus;
     use tonic_health::pb::HealthCheckRequest;

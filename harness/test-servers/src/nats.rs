@@ -8,7 +8,7 @@ use super::{Pki, Process, await_that, free_port, http_get, strings};
 
 struct Node {
     client: u16,
-    /// Where its peers reach it, if it has any.
+    /// The route port for peers, if it has any.
     routes: Option<u16>,
     monitor: u16,
     process: Process,
@@ -35,7 +35,7 @@ impl Nats {
         nats
     }
 
-    /// `size` servers that ask for client certificates.
+    /// Starts `size` servers that require client certificates.
     pub fn cluster(size: usize) -> Self {
         let pki = Pki::generate();
         let routes: Vec<u16> = (0..size).map(|_| free_port()).collect();
@@ -54,7 +54,7 @@ impl Nats {
         env
     }
 
-    /// The same as options of the `nats` command.
+    /// The settings of [`Self::env`] as options of the `nats` command.
     pub fn options(&self) -> Vec<String> {
         let env = self.env();
         let value = |name: &str| env.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());
@@ -75,7 +75,7 @@ impl Nats {
         (self.nodes[node].client, self.nodes[node].routes.expect("a cluster"))
     }
 
-    /// What the servers of a cluster and their clients identify themselves with.
+    /// The certificates of a cluster's servers and clients.
     pub fn pki(&self) -> &Pki {
         self.pki.as_ref().expect("a cluster")
     }
@@ -90,7 +90,7 @@ impl Nats {
         self.nodes[node].process = launch(node, folder, &config);
     }
 
-    /// The node that leads a stream, as the stream's own servers tell it.
+    /// The leader of a stream, according to the first server's monitoring endpoint.
     pub fn leader_of(&self, stream: &str) -> usize {
         let names = |node: &Node| http_get(node.monitor, "/jsz?accounts=true&streams=true").unwrap_or_default();
         await_that("the stream has a leader", Duration::from_secs(20), || {

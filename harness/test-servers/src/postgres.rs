@@ -1,4 +1,4 @@
-//! PostgreSQL servers on loopback, by Debian's programs.
+//! PostgreSQL servers on loopback, using Debian's binaries.
 
 use std::os::unix::fs::chown;
 use std::path::PathBuf;
@@ -52,7 +52,7 @@ impl Server {
         env.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
     }
 
-    /// The rows that a statement gives, a line each.
+    /// Runs a statement and returns one line per row.
     pub fn query(&self, statement: &str) -> String {
         let arguments = ["--no-psqlrc", "--tuples-only", "--no-align", "--command", statement];
         let output = Command::new(program("psql")).args(arguments).envs(self.env()).output().unwrap();
@@ -64,7 +64,7 @@ impl Server {
         self.process.log()
     }
 
-    /// Kills it and starts it again, with an empty database where it is to have lost its data.
+    /// Kills and restarts the server, with an empty database if `loses_data` is set.
     pub fn crash(&mut self, loses_data: bool) {
         self.process.kill();
         if loses_data {
@@ -72,7 +72,7 @@ impl Server {
             make_database(&self.folder);
         }
         let (folder, port) = (&self.folder, self.port);
-        // Those that served connections notice a moment later, and hold the memory that all share: until then none starts.
+        // Old backends hold the shared memory until they notice the crash, and no new server starts until then.
         self.process = await_that("the server starts again", Duration::from_secs(20), || {
             let mut process = launch(folder, port);
             loop {

@@ -24,8 +24,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `primaries * (1 + replicas)` nodes that agree on who owns what. Without persistence a node that dies forgets
-    /// its data, though not its place.
+    /// Starts `primaries * (1 + replicas)` nodes that agree on slot ownership. Without persistence, a node that dies
+    /// loses its data but keeps its cluster configuration.
     pub fn start(primaries: usize, replicas: usize, persistent: bool) -> Self {
         let pki = Pki::generate();
         let nodes = (0..primaries * (1 + replicas)).map(|number| start_node(number, &pki, persistent)).collect();
@@ -35,8 +35,8 @@ impl Cluster {
         let mut args = strings(&["--cluster", "create"]);
         args.extend(nodes);
         args.extend(strings(&["--cluster-replicas", &replicas.to_string(), "--cluster-yes"]));
-        let said = cluster.cli(0, &args.iter().map(String::as_str).collect::<Vec<_>>());
-        assert!(said.contains("[OK] All 16384 slots covered"), "{said}");
+        let output = cluster.cli(0, &args.iter().map(String::as_str).collect::<Vec<_>>());
+        assert!(output.contains("[OK] All 16384 slots covered"), "{output}");
         cluster.await_links(replicas * primaries);
         cluster
     }
@@ -50,7 +50,7 @@ impl Cluster {
         env
     }
 
-    /// What redis-cli prints, asked of one node.
+    /// Runs redis-cli against one node and returns its output.
     pub fn cli(&self, node: usize, args: &[&str]) -> String {
         let output = Command::new("redis-cli")
             .args(["-h", "127.0.0.1", "-p", &self.nodes[node].port.to_string(), "--no-auth-warning", "-a", PASSWORD])
@@ -85,8 +85,8 @@ impl Cluster {
     fn await_ping(&self) {
         for node in 0..self.nodes.len() {
             await_that("a redis node answers", Duration::from_secs(10), || {
-                let said = self.cli(node, &["PING"]);
-                if said.trim() == "PONG" { Ok(()) } else { Err(said) }
+                let output = self.cli(node, &["PING"]);
+                if output.trim() == "PONG" { Ok(()) } else { Err(output) }
             });
         }
     }

@@ -16,12 +16,13 @@ pub fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up()
     let mut run = machine.run_command(&["--nodes", "9", "--verbose"], &[]);
     let log = machine.place.path("log");
     let mut run = run.stdout(Stdio::null()).stderr(File::create(&log).unwrap()).spawn().expect("the program starts");
-    let told = |joined: usize| std::fs::read_to_string(&log).unwrap().contains(&format!("{joined} of 10 nodes have"));
+    let is_logged =
+        |joined: usize| std::fs::read_to_string(&log).unwrap().contains(&format!("{joined} of 10 nodes have"));
     let there = cluster.names("nodes").len();
-    // Who tells of each node that joins is still waiting.
+    // A run that logs each joining node is still waiting.
     for joined in there..10 {
-        machine.await_that(&format!("{joined} nodes are seen"), || told(joined));
-        assert!(!machine.was_told("kind load"), "nodes are missing, yet it went on: {:?}", machine.calls());
+        machine.await_that(&format!("{joined} nodes are seen"), || is_logged(joined));
+        assert!(!machine.was_called("kind load"), "nodes are missing, yet it went on: {:?}", machine.calls());
         cluster.join(&format!("late-{joined}"));
     }
     machine.await_call("kind load");
@@ -35,37 +36,37 @@ pub fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up()
     assert_eq!(machine.clean().stdout, "nothing to clean\n");
 }
 
-pub fn a_run_that_is_killed_while_kind_creates_leaves_nobody_creating() {
+pub fn clean_terminates_kind_create_of_a_killed_run() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
     run.kill().expect("the run can be killed");
     run.wait().expect("the run ends");
-    // It would wait for the creator if that were not ended.
+    // Cleanup would wait for `kind create` unless it terminates that process.
     let began = Instant::now();
     let cleaned = machine.clean();
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
     assert!(began.elapsed() < SHOWS_WITHIN);
-    machine.await_that("nobody creates", || !creating.exists());
+    machine.await_that("kind to exit", || !creating.exists());
     machine.assert_nothing_is_left();
 }
 
-pub fn a_run_that_is_interrupted_while_kind_creates_gives_that_up_at_once() {
+pub fn an_interrupt_cancels_kind_create_at_once() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
-    // To the run alone: on a terminal kind would hear of it, too.
+    // Signal only the run; on a terminal kind would receive it too.
     interrupt(&run);
     let began = Instant::now();
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));
-    // What hangs does so for ten minutes.
+    // The fake program hangs for ten minutes.
     assert!(began.elapsed() < SHOWS_WITHIN, "{:?}", began.elapsed());
-    machine.await_that("nobody creates", || !creating.exists());
+    machine.await_that("kind to exit", || !creating.exists());
     machine.assert_nothing_is_left();
 }
 
-pub fn what_the_engine_still_makes_is_gone_when_an_interrupted_run_has_ended() {
-    // Who has asked for it hears that it is made, or is given up before.
+pub fn late_nodes_are_removed_after_an_interrupt() {
+    // The caller either waits until the node is created, or hangs and is terminated first.
     for late in ["waits", "hangs"] {
         let machine = Machine::new(NOWHERE);
         let mut run = machine.start(&[], &[("FAKE_LATE", late)]);
@@ -77,7 +78,7 @@ pub fn what_the_engine_still_makes_is_gone_when_an_interrupted_run_has_ended() {
     }
 }
 
-pub fn what_the_engine_still_makes_is_gone_when_kind_has_failed() {
+pub fn late_nodes_are_removed_after_kind_fails() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_LATE", "fails")]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
@@ -86,7 +87,7 @@ pub fn what_the_engine_still_makes_is_gone_when_kind_has_failed() {
     machine.assert_nothing_is_left();
 }
 
-pub fn what_the_engine_still_makes_for_a_killed_run_is_gone_after_a_clean_up() {
+pub fn clean_removes_late_nodes_of_a_killed_run() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_LATE", "waits")]);
     machine.await_creating();
@@ -98,7 +99,7 @@ pub fn what_the_engine_still_makes_for_a_killed_run_is_gone_after_a_clean_up() {
     machine.assert_nothing_is_left();
 }
 
-pub fn a_run_that_is_interrupted_at_any_step_gives_it_up_at_once() {
+pub fn an_interrupt_cancels_any_step_at_once() {
     let cluster = Elsewhere::start();
     for step in ["docker build", "docker image save", "kind load"] {
         let machine = Machine::new(&cluster.kubeconfig);
@@ -107,7 +108,7 @@ pub fn a_run_that_is_interrupted_at_any_step_gives_it_up_at_once() {
         interrupt(&run);
         let began = Instant::now();
         assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{step}");
-        // What hangs does so for ten minutes.
+        // The fake program hangs for ten minutes.
         assert!(began.elapsed() < SHOWS_WITHIN, "{step}: {:?}", began.elapsed());
         machine.assert_nothing_is_left();
     }
@@ -120,7 +121,7 @@ pub fn an_interrupted_run_deletes_its_cluster() {
     let (_, mut run) = support::run_until(command, "wait for the steady state");
     interrupt(&run);
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));
-    assert!(machine.was_told("kind delete cluster --name gauntlet-"), "{:?}", machine.calls());
+    assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
 }
 

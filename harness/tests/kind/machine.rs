@@ -1,11 +1,11 @@
-//! A machine with programs that only seem to be docker, kind and kubectl.
+//! A test machine with fake docker, kind and kubectl programs.
 
 use crate::support::{Ended, Place, ended};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// How long a call may take to show on record.
+/// Timeout for a call to be recorded.
 pub const SHOWS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct Machine {
@@ -29,13 +29,13 @@ impl Machine {
         Self { place, kubeconfig: kubeconfig.to_owned() }
     }
 
-    /// The local engine has an image.
+    /// Adds an image to the fake engine.
     pub fn has_image(&self, name: &str) {
         let file = name.replace(['/', ':'], "_");
         std::fs::write(self.place.path("fake/images").join(file), "").unwrap();
     }
 
-    /// The engine has the nodes of a cluster.
+    /// Adds a cluster's nodes to the fake engine.
     pub fn has_cluster(&self, name: &str) {
         std::fs::write(self.place.path("fake/clusters").join(name), "").unwrap();
     }
@@ -64,7 +64,7 @@ impl Machine {
         ended(self.run_command(more, variables).output().expect("the program starts"))
     }
 
-    /// Starts a run that says nothing to anybody.
+    /// Starts a run with its output discarded.
     pub fn start(&self, more: &[&str], variables: &[(&str, &str)]) -> Child {
         let mut command = self.run_command(more, variables);
         command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("the program starts")
@@ -78,7 +78,7 @@ impl Machine {
         ended(self.command(&["clean"], variables).output().expect("the program starts"))
     }
 
-    /// Tells docker something, as a run would.
+    /// Runs a fake docker command, as a run would.
     pub fn docker(&self, arguments: &str) {
         let docker = Command::new(self.place.path("fake/bin/docker"))
             .args(arguments.split(' '))
@@ -98,9 +98,9 @@ impl Machine {
         ended(self.command(arguments, &[]).output().expect("the program starts"))
     }
 
-    /// What kind was told to create last.
+    /// The configuration of the last `kind create`.
     pub fn last_config(&self) -> serde_json::Value {
-        let config = std::fs::read_to_string(self.place.path("fake/config")).expect("kind was told what to create");
+        let config = std::fs::read_to_string(self.place.path("fake/config")).expect("kind was given a configuration");
         serde_json::from_str(&config).expect("it is JSON")
     }
 
@@ -110,7 +110,7 @@ impl Machine {
     }
 
     /// Whether such a call was made.
-    pub fn was_told(&self, beginning: &str) -> bool {
+    pub fn was_called(&self, beginning: &str) -> bool {
         self.calls().iter().any(|call| call.starts_with(beginning))
     }
 
@@ -122,7 +122,7 @@ impl Machine {
     }
 
     pub fn await_call(&self, beginning: &str) {
-        self.await_that(&format!("a call of `{beginning}`"), || self.was_told(beginning));
+        self.await_that(&format!("a call of `{beginning}`"), || self.was_called(beginning));
     }
 
     pub fn await_that(&self, what: &str, holds: impl Fn() -> bool) {
@@ -133,7 +133,8 @@ impl Machine {
         }
     }
 
-    /// Waits until `kind create` hangs in a program that it has started. The folder of that process, while it lives.
+    /// Waits until `kind create` hangs in a child process. Returns that process's `/proc` folder, which exists until it
+    /// exits.
     pub fn await_creating(&self) -> PathBuf {
         let file = self.place.path("fake/creating");
         let process = || std::fs::read_to_string(&file).unwrap_or_default().trim().to_owned();
@@ -141,7 +142,7 @@ impl Machine {
         Path::new("/proc").join(process())
     }
 
-    /// What there is of clusters and images, and what is remembered of them.
+    /// Remaining clusters, images and cluster records.
     pub fn left(&self) -> Vec<PathBuf> {
         let folders = ["fake/clusters", "fake/images", "state/kind"].map(|folder| self.place.path(folder));
         folders
@@ -157,10 +158,11 @@ impl Machine {
     }
 }
 
-/// Where no cluster is to be had.
+/// A kubeconfig path that does not exist.
 pub const NOWHERE: &str = "/nonexistent/kubeconfig";
 
-/// A system that is soon up. It claims a cluster of Redis, so that the scenario would be tried if the power were there.
+/// A system that starts quickly. It declares a Redis cluster, so that the scenario runs if the cluster has the
+/// capability.
 const SYSTEM: &str = "
 name: small
 title: A small system

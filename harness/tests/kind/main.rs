@@ -1,48 +1,49 @@
-//! Clusters of kind without kind and Docker: programs that stand in for them record what they are told and fail on
-//! demand. The API behind is the embedded Kubernetes.
+//! Tests the kind provider without kind or Docker: fake programs record their calls and fail on demand. The embedded
+//! cluster serves the API.
 //!
-//! - [`machine`]: where those programs are
-//! - [`refused`], [`steps`], [`whole`], [`ended`]: runs there, by how far they come
-//! - [`nodes`]: what is left of faults of nodes; [`lost`]: clusters that nothing is remembered of
+//! - [`machine`]: the fake programs
+//! - [`refused`], [`steps`], [`whole`], [`ended`]: runs that are refused, fail to launch, complete, or are killed or
+//!   interrupted
+//! - [`nodes`]: leftover node faults; [`orphans`]: unrecorded clusters
 
 #[allow(dead_code)] // not every test uses all of it
 #[path = "../support/mod.rs"]
 mod support;
 
 mod ended;
-mod lost;
 mod machine;
 mod nodes;
+mod orphans;
 mod refused;
 mod steps;
 mod whole;
 
 live_test::main_of_waiting_tests![
     ended::nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up,
-    ended::a_run_that_is_killed_while_kind_creates_leaves_nobody_creating,
-    ended::a_run_that_is_interrupted_while_kind_creates_gives_that_up_at_once,
-    ended::what_the_engine_still_makes_is_gone_when_an_interrupted_run_has_ended,
-    ended::what_the_engine_still_makes_is_gone_when_kind_has_failed,
-    ended::what_the_engine_still_makes_for_a_killed_run_is_gone_after_a_clean_up,
-    ended::a_run_that_is_interrupted_at_any_step_gives_it_up_at_once,
+    ended::clean_terminates_kind_create_of_a_killed_run,
+    ended::an_interrupt_cancels_kind_create_at_once,
+    ended::late_nodes_are_removed_after_an_interrupt,
+    ended::late_nodes_are_removed_after_kind_fails,
+    ended::clean_removes_late_nodes_of_a_killed_run,
+    ended::an_interrupt_cancels_any_step_at_once,
     ended::an_interrupted_run_deletes_its_cluster,
-    lost::clusters_without_a_record_are_deleted_only_with_yes,
-    lost::what_is_of_a_run_that_died_here_goes_without_a_record_of_its_own,
-    lost::an_engine_that_cannot_be_asked_is_told_where_its_clusters_are_meant,
-    nodes::what_a_killed_run_did_to_nodes_is_undone_by_a_clean_up,
-    refused::everything_that_is_missing_is_told_at_once_and_nothing_is_started,
-    refused::a_program_that_is_too_old_is_told_with_what_it_is_needed_for,
-    refused::images_that_the_engine_has_not_are_named_before_anything_is_started,
-    refused::bad_choices_are_told_before_anything_is_started,
-    refused::the_kind_of_a_pinned_image_is_asked_for_only_where_that_is_used,
-    steps::a_step_that_fails_is_told_and_nothing_is_left,
-    steps::a_kubeconfig_that_is_of_no_use_is_told_and_nothing_is_left,
-    steps::what_cannot_be_listed_or_removed_is_told_and_found_again,
-    steps::nodes_and_agents_that_do_not_come_in_time_are_told_and_nothing_is_left,
-    steps::what_kind_cannot_delete_goes_by_its_label_and_what_does_not_go_is_told_and_found_again,
-    steps::images_that_cannot_be_loaded_are_told_and_nothing_is_left,
+    orphans::clusters_without_a_record_are_deleted_only_with_yes,
+    orphans::unrecorded_clusters_of_local_dead_runs_are_deleted,
+    orphans::a_docker_failure_is_reported_only_with_cluster_kind,
+    nodes::clean_heals_node_faults_of_a_killed_run,
+    refused::all_missing_programs_are_reported_and_nothing_is_started,
+    refused::an_outdated_program_is_reported_with_the_required_version,
+    refused::missing_images_are_listed_before_anything_is_started,
+    refused::invalid_options_are_reported_before_anything_is_started,
+    refused::a_recent_kind_is_required_only_for_pinned_images,
+    steps::a_failed_step_is_reported_and_nothing_is_left,
+    steps::an_invalid_kubeconfig_is_reported_and_nothing_is_left,
+    steps::a_failed_deletion_is_reported_and_retried_by_clean,
+    steps::node_and_agent_timeouts_are_reported_and_nothing_is_left,
+    steps::deletion_falls_back_to_labels_and_reports_stuck_containers,
+    steps::image_load_failures_are_reported_and_nothing_is_left,
     whole::a_whole_run_creates_loads_and_deletes,
-    whole::a_cluster_that_is_kept_is_listed_and_ended_by_its_name,
-    whole::two_clusters_are_there_at_once_and_go_both,
-    whole::three_control_planes_are_asked_for_and_waited_for,
+    whole::a_retained_cluster_is_listed_and_deleted_by_name,
+    whole::two_clusters_run_in_parallel_and_both_are_deleted,
+    whole::three_control_planes_are_requested_and_awaited,
 ];

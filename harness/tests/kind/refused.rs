@@ -1,8 +1,8 @@
-//! What is told before anything is started.
+//! Errors and notes that are reported before anything is started.
 
 use crate::machine::{Machine, NOWHERE};
 
-pub fn everything_that_is_missing_is_told_at_once_and_nothing_is_started() {
+pub fn all_missing_programs_are_reported_and_nothing_is_started() {
     let machine = Machine::new(NOWHERE);
     let empty = machine.place.path("empty").display().to_string();
     let ended = machine.run(&[], &[("PATH", &empty)]);
@@ -19,32 +19,32 @@ pub fn everything_that_is_missing_is_told_at_once_and_nothing_is_started() {
     assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stderr.contains("kind 0.29.0 is too old: 0.33.0 or later"), "{}", ended.stderr);
     assert!(ended.stderr.contains("no luck with docker version"), "an engine that does not answer: {}", ended.stderr);
-    assert!(!machine.was_told("kind create"), "{:?}", machine.calls());
+    assert!(!machine.was_called("kind create"), "{:?}", machine.calls());
     assert!(!machine.place.path("reports").exists(), "a run was begun");
 }
 
-pub fn a_program_that_is_too_old_is_told_with_what_it_is_needed_for() {
+pub fn an_outdated_program_is_reported_with_the_required_version() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_DOCKER", "19.03.15"), ("FAKE_KUBECTL", "1.26.9")]);
     assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
     for gap in ["docker 19.3.15 is too old: 20.10.0 or later", "kubectl 1.26.9 is too old: 1.27.0 or later"] {
         assert!(ended.stderr.contains(gap), "{gap}: {}", ended.stderr);
     }
-    assert!(!machine.was_told("kind create"), "{:?}", machine.calls());
+    assert!(!machine.was_called("kind create"), "{:?}", machine.calls());
 }
 
-pub fn images_that_the_engine_has_not_are_named_before_anything_is_started() {
+pub fn missing_images_are_listed_before_anything_is_started() {
     let machine = Machine::new(NOWHERE);
     let fails = [("FAKE_FAIL", "kind create")];
-    let message = "not in the local engine, so nodes pull it unless an archive has it: redis:7.2\n";
+    let message = "images not in the local Docker engine, which nodes pull unless an archive has them: redis:7.2\n";
     let ended = machine.run(&[], &fails);
     assert!(ended.stderr.contains(message), "{}", ended.stderr);
     machine.has_image("redis:7.2");
     let ended = machine.run(&[], &fails);
-    assert!(!ended.stderr.contains("not in the local engine"), "{}", ended.stderr);
+    assert!(!ended.stderr.contains("not in the local Docker engine"), "{}", ended.stderr);
 }
 
-pub fn bad_choices_are_told_before_anything_is_started() {
+pub fn invalid_options_are_reported_before_anything_is_started() {
     let machine = Machine::new(NOWHERE);
     for (more, message) in [
         (&["--kubernetes", "1.12"][..], "no node image of Kubernetes 1.12 is known"),
@@ -58,11 +58,11 @@ pub fn bad_choices_are_told_before_anything_is_started() {
         let ended = machine.run(more, &[]);
         assert_eq!(ended.code, 2, "{more:?}: {}{}", ended.stdout, ended.stderr);
         assert!(ended.stderr.contains(message), "{more:?}: {}", ended.stderr);
-        assert!(!machine.was_told("kind create"), "{more:?}: {:?}", machine.calls());
+        assert!(!machine.was_called("kind create"), "{more:?}: {:?}", machine.calls());
     }
 }
 
-pub fn the_kind_of_a_pinned_image_is_asked_for_only_where_that_is_used() {
+pub fn a_recent_kind_is_required_only_for_pinned_images() {
     let machine = Machine::new(NOWHERE);
     let file = machine.place.path("mine.yaml");
     let text = "{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, nodes: [{role: control-plane, image: 'mine:1'}]}";

@@ -1,4 +1,4 @@
-//! Runs that come to their end.
+//! Runs that complete.
 
 use crate::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
@@ -10,11 +10,11 @@ pub fn a_whole_run_creates_loads_and_deletes() {
     let archive = machine.place.path("more.tar");
     std::fs::write(&archive, "more").unwrap();
     let archive = archive.display().to_string();
-    // What is deployed is no cluster of Redis, so the scenario cannot begin, but everything is brought up before: the
-    // agents on the nodes, too, without which it would be skipped.
+    // The deployment is not a Redis cluster, so the scenario cannot begin. Everything is still brought up first,
+    // including the node agents, without which it would be skipped.
     let ended = machine.run(&["--kubernetes", "1.35", "--image-archive", &archive], &[]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no other node answered what it sees"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("no other node reported its view of the cluster"), "{}", ended.stdout);
     let reached = "-worker (ingress-ready=true) is reached at http://127.0.0.1:32768 and https://127.0.0.1:32769";
     assert!(ended.stderr.contains(reached), "{}", ended.stderr);
     let calls = machine.calls();
@@ -27,7 +27,7 @@ pub fn a_whole_run_creates_loads_and_deletes() {
         "kind create cluster --name gauntlet-",
         &format!("kind load image-archive {archive} --name gauntlet-"),
         "loaded more",
-        // Of images that were made for several platforms the engine may have the content of one only.
+        // For a multi-platform image, the engine may have the content of only one platform.
         "docker image save --platform linux/amd64 --output",
         "loaded gauntlet/agent:",
         "loaded redis:7.2",
@@ -36,27 +36,27 @@ pub fn a_whole_run_creates_loads_and_deletes() {
     ];
     let order: Vec<usize> = steps.iter().map(|step| position(step)).collect();
     assert!(order.is_sorted(), "{}", calls.join("\n"));
-    // What was there before stays.
+    // Images that existed before are not removed.
     std::fs::remove_file(machine.place.path("fake/images/redis_7.2")).unwrap();
     machine.assert_nothing_is_left();
 }
 
-pub fn a_cluster_that_is_kept_is_listed_and_ended_by_its_name() {
+pub fn a_retained_cluster_is_listed_and_deleted_by_name() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
     let id = machine.created().concat();
     let record = machine.place.path("state/kind").join(&id);
-    let told = format!("{}{}", ended.stdout, ended.stderr);
-    for said in [
+    let output = format!("{}{}", ended.stdout, ended.stderr);
+    for expected in [
         format!("reach it with KUBECONFIG={}", record.join("kubeconfig").display()),
         format!("end it with `gauntlet cluster down {id}`"),
     ] {
-        assert!(told.contains(&said), "{said}: {told}");
+        assert!(output.contains(&expected), "{expected}: {output}");
     }
     assert!(!record.join("image.tar").exists(), "an archive is left");
-    assert!(!machine.was_told("kind delete"), "{:?}", machine.calls());
+    assert!(!machine.was_called("kind delete"), "{:?}", machine.calls());
     // Cleaning up leaves it alone.
     assert_eq!(machine.clean().code, 0);
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&id));
@@ -65,31 +65,31 @@ pub fn a_cluster_that_is_kept_is_listed_and_ended_by_its_name() {
     machine.assert_nothing_is_left();
 }
 
-pub fn two_clusters_are_there_at_once_and_go_both() {
+pub fn two_clusters_run_in_parallel_and_both_are_deleted() {
     let (one, two) = (Elsewhere::start(), Elsewhere::start());
     let machine = Machine::new(&one.kubeconfig);
-    // None is done being created before both are there.
+    // Neither `kind create` returns until both clusters exist.
     let variables = [("FAKE_AT_ONCE", "2"), ("FAKE_KUBECONFIG_2", two.kubeconfig.as_str())];
     let ended = machine.run(&["--parallel", "2", "--repeat", "2"], &variables);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("no other node answered what it sees"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("no other node reported its view of the cluster"), "{}", ended.stdout);
     let (calls, created) = (machine.calls(), machine.created());
-    let told = calls.join("\n");
-    assert_eq!(created.len(), 2, "{told}");
+    let log = calls.join("\n");
+    assert_eq!(created.len(), 2, "{log}");
     assert_ne!(created[0], created[1]);
     let last = |beginning: &str| calls.iter().rposition(|call| call.starts_with(beginning)).expect(beginning);
     let first = |beginning: &str| calls.iter().position(|call| call.starts_with(beginning)).expect(beginning);
-    assert!(last("kind create") < first("kind delete"), "{told}");
+    assert!(last("kind create") < first("kind delete"), "{log}");
     for id in &created {
-        assert!(machine.was_told(&format!("kind delete cluster --name gauntlet-{id} ")), "{told}");
+        assert!(machine.was_called(&format!("kind delete cluster --name gauntlet-{id} ")), "{log}");
     }
-    // They share an image, which goes with the last of them.
-    assert_eq!(calls.iter().filter(|call| call.starts_with("docker build")).count(), 1, "{told}");
-    assert!(last("kind delete") < first("docker image rm"), "{told}");
+    // The clusters share an image, which is removed with the last of them.
+    assert_eq!(calls.iter().filter(|call| call.starts_with("docker build")).count(), 1, "{log}");
+    assert!(last("kind delete") < first("docker image rm"), "{log}");
     machine.assert_nothing_is_left();
 }
 
-pub fn three_control_planes_are_asked_for_and_waited_for() {
+pub fn three_control_planes_are_requested_and_awaited() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let arguments = ["--kind-config", "three-control-planes", "--kubernetes", "1.34", "--nodes", "3"];

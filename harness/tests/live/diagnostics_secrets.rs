@@ -1,13 +1,13 @@
-//! Secrets planted wherever a system can tell them (its Secret objects, ConfigMaps, environments, command lines,
-//! annotations, logs, bare and encoded) are in no file of the run and were never said aloud; what stands beside them is
-//! there.
+//! Secrets planted wherever a system can leak them (Secret objects, ConfigMaps, environments, command lines,
+//! annotations, logs, plain and encoded) appear neither in the run's files nor in its output. The surrounding text is
+//! kept.
 
 use crate::support::Place;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// What no file may contain: the planted texts begin so, plain, in the three alignments of base64, in base64 of base64 and
-/// in hex; and the middle of the long one, plain and in base64, wherever it is broken.
+/// Strings that no file may contain: the prefix of the planted secrets (plain, in the three base64 alignments, in
+/// double base64 and in hex), and the middle of the long secret (plain and in base64), wherever it is wrapped.
 const PLANTED: [&str; 10] = [
     "plnt-",
     "plntprivate",
@@ -21,7 +21,7 @@ const PLANTED: [&str; 10] = [
     "ZWVlZWVl",
 ];
 
-/// Where each of these has to stand, or nothing was looked at.
+/// Markers that each file must contain, to prove that its content was collected.
 const MARKERS: [(&str, &str); 12] = [
     ("objects/planted.configmaps.json", "marker-annotation"),
     ("objects/planted.configmaps.json", "marker-config"),
@@ -42,20 +42,20 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-pub fn no_planted_secret_is_in_the_run_folder_or_was_said() {
+pub fn no_planted_secret_is_in_the_run_folder_or_output() {
     live_test::require_root();
     let place = Place::new();
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
-    let system = system.to_str().expect("a path of ours is text");
+    let system = system.to_str().expect("the path is UTF-8");
     let ended = place.gauntlet(&["run", system, "--only", "network.matrix", "--verbose"]);
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("its last log line: REDACTED"), "{}{}", ended.stdout, ended.stderr);
     let all = files(&place.path("reports"));
     let read = |path: &PathBuf| String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
-    let mut told: Vec<(String, String)> = all.iter().map(|path| (path.display().to_string(), read(path))).collect();
+    let mut outputs: Vec<(String, String)> = all.iter().map(|path| (path.display().to_string(), read(path))).collect();
     for (file, marker) in MARKERS {
         let has_it = |(path, text): &(String, String)| path.contains(file) && text.contains(marker);
-        assert!(told.iter().any(has_it), "{marker:?} is in no file {file}: {:?}\n{}", all, ended.stderr);
+        assert!(outputs.iter().any(has_it), "{marker:?} is in no file {file}: {:?}\n{}", all, ended.stderr);
     }
     for file in [
         "index.html",
@@ -67,24 +67,24 @@ pub fn no_planted_secret_is_in_the_run_folder_or_was_said() {
         "versions.txt",
         "system/system.yaml",
     ] {
-        assert!(told.iter().any(|(path, text)| path.ends_with(file) && !text.is_empty()), "there is no {file}");
+        assert!(outputs.iter().any(|(path, text)| path.ends_with(file) && !text.is_empty()), "there is no {file}");
     }
-    told.push(("standard output".to_owned(), ended.stdout));
-    told.push(("standard error".to_owned(), ended.stderr));
-    for (path, text) in told {
+    outputs.push(("standard output".to_owned(), ended.stdout));
+    outputs.push(("standard error".to_owned(), ended.stderr));
+    for (path, text) in outputs {
         // The system's own script holds what it echoes; it is a part of the objects, so it has to be clean too.
         for planted in PLANTED {
             let at = text.find(planted).map(|at| text[..at].chars().rev().take(60).collect::<String>());
             let around: Option<String> = at.map(|before| before.chars().rev().collect());
-            assert_eq!(around, None, "{path} tells {planted}…");
+            assert_eq!(around, None, "{path} leaks {planted}…");
         }
     }
 }
 
-/// Another scanner for secrets, which knows nothing of what was planted.
+/// An independent secret scanner, which does not know the planted values.
 const SCANNER: &str = "detect-secrets==1.5.0";
 
-/// What it finds in a folder, as JSON. Its guesses by entropy are left out: digests and ids have no less.
+/// The scanner's results for a folder, as JSON. Entropy detectors are disabled: they would flag digests and ids.
 fn scanned(scanner: &Path, folder: &Path) -> serde_json::Value {
     let output = Command::new("python3")
         .env("PYTHONPATH", scanner)
@@ -107,7 +107,7 @@ pub fn another_scanner_finds_no_secret_in_the_run_folder() {
     live_test::require(pip.status().is_ok_and(|status| status.success()), "needs pip and its packages");
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/planted");
     assert_ne!(scanned(&scanner, &system), serde_json::json!({}), "it finds what is planted");
-    place.gauntlet(&["run", system.to_str().expect("a path of ours is text"), "--only", "network.matrix"]);
+    place.gauntlet(&["run", system.to_str().expect("the path is UTF-8"), "--only", "network.matrix"]);
     assert!(place.path("reports").read_dir().is_ok_and(|mut runs| runs.next().is_some()), "there is a run");
     assert_eq!(scanned(&scanner, &place.path("reports")), serde_json::json!({}));
 }

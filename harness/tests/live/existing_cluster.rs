@@ -6,7 +6,7 @@ use crate::support::elsewhere::Elsewhere;
 use live_test::ordinary_user::OrdinaryUser;
 use std::process::Command;
 
-pub fn only_what_is_agreed_to_and_free_is_touched_and_all_of_it_goes() {
+pub fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
     let cluster = Elsewhere::start();
     let kinds = cluster.names("crd");
     let namespaces = cluster.names("namespaces");
@@ -20,7 +20,7 @@ pub fn only_what_is_agreed_to_and_free_is_touched_and_all_of_it_goes() {
     cluster.kubectl(&["-n", "cordum", "create", "configmap", "precious"]);
     let refused = cluster.run("run", &["--yes", "--only", "redis.failover"]);
     assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
-    assert!(refused.stdout.contains("cordum (not ours)"), "{}", refused.stdout);
+    assert!(refused.stdout.contains("cordum (not created by Gauntlet)"), "{}", refused.stdout);
     cluster.run("clean", &["--yes"]);
     cluster.kubectl(&["-n", "cordum", "get", "configmap", "precious"]);
     cluster.kubectl(&["delete", "namespace", "cordum"]);
@@ -34,7 +34,7 @@ pub fn only_what_is_agreed_to_and_free_is_touched_and_all_of_it_goes() {
     assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
 }
 
-pub fn what_a_killed_run_left_is_found_by_its_label() {
+pub fn orphans_of_a_killed_run_are_found_by_label() {
     let cluster = Elsewhere::start();
     let namespaces = cluster.names("namespaces");
     let (_, mut child) = support::run_until(cluster.gauntlet("run", &["--yes"]), "wait for the steady state");
@@ -42,7 +42,7 @@ pub fn what_a_killed_run_left_is_found_by_its_label() {
     child.wait().expect("the run ends");
 
     let refused = cluster.run("clean", &[]);
-    assert_eq!(refused.code, 2, "nobody has agreed: {}{}", refused.stdout, refused.stderr);
+    assert_eq!(refused.code, 2, "not confirmed: {}{}", refused.stdout, refused.stderr);
     let cleaned = cluster.run("clean", &["--yes"]);
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
     assert!(cleaned.stdout.contains("removed namespace cordum"), "{}", cleaned.stdout);
@@ -51,7 +51,7 @@ pub fn what_a_killed_run_left_is_found_by_its_label() {
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
 }
 
-pub fn running_clusters_are_not_dead_to_others() {
+pub fn other_users_do_not_list_running_clusters_as_dead() {
     let cluster = Elsewhere::start();
     let user = OrdinaryUser::at_home_in(&cluster.place.path("home")).expect("a home");
     let mut list = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
@@ -61,7 +61,7 @@ pub fn running_clusters_are_not_dead_to_others() {
     assert!(listed.stdout.contains("elsewhere") && !listed.stdout.contains("dead  "), "{}", listed.stdout);
 }
 
-/// The account is its own, since that of the namespace may come a moment later.
+/// Has its own ServiceAccount, since the namespace's default one may be created a moment later.
 const LIST: &str = "apiVersion: v1
 kind: List
 items:
@@ -81,8 +81,8 @@ pub fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals() 
     cluster.kubectl(&["wait", "--for=condition=Ready", "pod/tool", "--timeout=60s"]);
 
     let run = ["run", "cat", "--image=busybox", "--restart=Never", "--stdin", "--quiet", "--", "cat"];
-    let said = cluster.kubectl_reading("from a pipe\n", &run);
-    assert!(said.contains("from a pipe\n"), "{said}");
+    let output = cluster.kubectl_reading("from a pipe\n", &run);
+    assert!(output.contains("from a pipe\n"), "{output}");
 
     // It gives kubectl a terminal, which this test may not have.
     live_test::require_program("script");
@@ -93,34 +93,34 @@ pub fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals() 
     assert!(ended.code == 0 && ended.stdout.contains("/dev/pts/"), "{}{}", ended.stdout, ended.stderr);
 }
 
-/// Lines that say what is not allowed.
-fn gaps(said: &str) -> Vec<&str> {
-    let after = said.split("the cluster does not allow you to:\n").nth(1).unwrap_or_default();
+/// The missing permissions listed in the output.
+fn gaps(output: &str) -> Vec<&str> {
+    let after = output.split("the cluster does not allow you to:\n").nth(1).unwrap_or_default();
     after.lines().map_while(|line| line.strip_prefix("  ")).collect()
 }
 
-pub fn a_role_with_all_that_is_listed_is_enough_and_a_gap_of_a_power_skips_only_who_needs_it() {
+pub fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     let cluster = Elsewhere::start();
-    let somebody = cluster.somebody("somebody");
+    let restricted_user = cluster.restricted_user("restricted");
     let chosen = ["nexus", "--yes", "--allow-node-faults", "--only", "network.matrix,drain.quorum"];
 
-    let refused = support::ended(somebody.gauntlet("run", &chosen).output().expect("the program starts"));
+    let refused = support::ended(restricted_user.gauntlet("run", &chosen).output().expect("the program starts"));
     assert_eq!(refused.code, 2, "{}", refused.stderr);
     let gaps = gaps(&refused.stderr);
     assert!(gaps.contains(&"create pods/eviction, only for drain-nodes"), "{gaps:#?}");
     assert!(gaps.contains(&"list, watch daemonsets (apps)"), "no scenario needs an agent on the nodes: {gaps:#?}");
 
     let listed = gaps.iter().filter(|gap| !gap.contains("pods/eviction"));
-    somebody.allow(listed.map(|gap| gap.split(", only for").next().unwrap_or(gap)));
-    let mut run = somebody.gauntlet("run", &chosen);
+    restricted_user.allow(listed.map(|gap| gap.split(", only for").next().unwrap_or(gap)));
+    let mut run = restricted_user.gauntlet("run", &chosen);
     let ran =
         support::ended(run.env("RUST_LOG", "gauntlet_cluster::retry=debug").output().expect("the program starts"));
     assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
     assert!(ran.stdout.contains("1 passed (manifests only), 1 skipped"), "{}", ran.stdout);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
     assert!(ran.stdout.contains(why), "{}", ran.stdout);
-    // Cleaning up looks for things of every kind that there is: what may not be listed was not made.
+    // Cleanup lists objects of every kind; a kind that may not be listed was not created either.
     let before = ran.stderr.split("clean up:").next().unwrap_or_default();
     assert!(!before.contains("not allowed"), "something was done that was not listed: {before}");
-    assert!(ran.stderr.contains("not allowed"), "what is not allowed is not seen: {}", ran.stderr);
+    assert!(ran.stderr.contains("not allowed"), "forbidden requests are not logged: {}", ran.stderr);
 }

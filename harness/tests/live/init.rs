@@ -1,4 +1,4 @@
-//! `gauntlet init`: a contract proposed from manifests, of which nothing counts until somebody confirms it.
+//! `gauntlet init`: proposes a contract from manifests. Its promises decide no verdict until they are confirmed.
 
 use crate::support::{Ended, Place};
 use std::path::Path;
@@ -41,16 +41,16 @@ fn write(path: &Path, text: &str) {
     std::fs::write(path, text).expect("the file can be written");
 }
 
-/// Ended with 2, said this, and wrote nothing.
+/// Asserts exit code 2, these messages on stderr, and that nothing was written.
 fn assert_refused(place: &Place, ended: &Ended, says: &[&str]) {
     assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
     for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} was not said:\n{}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
     }
     assert!(!place.path("gauntlet").exists(), "something was written");
 }
 
-pub fn what_cannot_be_read_is_bad_input_and_nothing_is_written() {
+pub fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
     let place = Place::new();
     write(&place.path("idle/all.yaml"), "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
     write(&place.path("odd/all.yaml"), "a: [\n");
@@ -66,22 +66,22 @@ pub fn what_cannot_be_read_is_bad_input_and_nothing_is_written() {
         ("empty", ["has no kustomization.yaml and no manifests", "hint: name the folder of an overlay"]),
         ("idle", ["idle has 1 objects and no workload among them", "hint: Deployments"]),
         ("odd", ["all.yaml:", "error: "]),
-        ("raw", ["web.yaml:", "hint: templates of Helm are rendered with their whole chart: name its folder"]),
-        ("tree", ["tree has overlays below it and is none", "hint: name one of them: "]),
+        ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its folder"]),
+        ("tree", ["tree contains overlays, but is not one itself", "hint: name one of them: "]),
         ("nameless.yaml", ["no workload among them", "hint: 1 of them have no `metadata.name`"]),
     ] {
         assert_refused(&place, &place.gauntlet(&["init", from]), &says);
     }
 }
 
-pub fn a_kustomization_that_does_not_render_is_bad_input() {
+pub fn a_kustomization_that_does_not_render_is_invalid_input() {
     live_test::require_program("kubectl");
     let place = Place::new();
     write(&place.path("broken/kustomization.yaml"), "resources: [nowhere.yaml]\n");
     assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
 }
 
-pub fn a_contract_that_is_there_is_replaced_only_when_told_so() {
+pub fn an_existing_contract_is_replaced_only_with_force() {
     let place = Place::new();
     write(&place.path("shop.yaml"), SHOP);
     let contract = place.path("gauntlet/system.yaml");
@@ -134,7 +134,7 @@ pub fn a_folder_of_manifests_gets_a_kustomization_that_refers_to_them() {
     assert_eq!(text, format!("resources:\n{}", files.concat()));
 }
 
-pub fn only_a_proposal_that_is_there_is_accepted() {
+pub fn accept_requires_an_existing_proposal() {
     let place = Place::new();
     write(&place.path("good/shop.yaml"), SHOP);
     let early = place.gauntlet(&["init", "good", "--into", "con", "--accept"]);
@@ -154,7 +154,7 @@ fn matrix(place: &Place) -> Ended {
     place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--only", "network.matrix"])
 }
 
-pub fn a_broken_guess_is_a_note_and_fails_once_it_is_confirmed() {
+pub fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
     live_test::require_root();
     let place = Place::new();
     let (manifests, contract) = (place.path("shop.yaml"), place.path("gauntlet/system.yaml"));
@@ -164,21 +164,21 @@ pub fn a_broken_guess_is_a_note_and_fails_once_it_is_confirmed() {
     assert_ne!(open, SHOP);
     write(&manifests, &open);
 
-    let guessed = matrix(&place);
-    assert_eq!(guessed.code, 3, "{}{}", guessed.stdout, guessed.stderr);
+    let unconfirmed = matrix(&place);
+    assert_eq!(unconfirmed.code, 3, "{}{}", unconfirmed.stdout, unconfirmed.stderr);
     for expected in [
         "network.matrix  inconclusive",
         "no person has confirmed any of the promises that were checked",
         "unconfirmed, looks broken: ",
-        "1 of 1 promises are unconfirmed and decide nothing: network",
+        "1 of 1 promises are unconfirmed and affect no verdict: network",
         "stand-ins ran for these images; --cluster kind runs the real ones: shop/front",
     ] {
-        assert!(guessed.stdout.contains(expected), "{expected} is not in\n{}", guessed.stdout);
+        assert!(unconfirmed.stdout.contains(expected), "{expected} is not in\n{}", unconfirmed.stdout);
     }
     for never in ["passed", "failed"] {
-        assert!(!guessed.stdout.contains(never), "{never}: {}", guessed.stdout);
+        assert!(!unconfirmed.stdout.contains(never), "{never}: {}", unconfirmed.stdout);
     }
-    assert!(!guessed.stderr.contains("BROKEN"), "{}", guessed.stderr);
+    assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);
 
     let text = std::fs::read_to_string(&contract).unwrap();
     write(&contract, &text.replace("unconfirmed: true", "unconfirmed: false"));

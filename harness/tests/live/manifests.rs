@@ -38,14 +38,14 @@ fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
 }
 
 fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
-    let said = format!("{}{}", ended.stdout, ended.stderr);
-    assert_eq!(ended.code, code, "{said}");
+    let output = format!("{}{}", ended.stdout, ended.stderr);
+    assert_eq!(ended.code, code, "{output}");
     for expected in says {
-        assert!(said.contains(expected), "{expected:?} was not said:\n{said}");
+        assert!(output.contains(expected), "{expected:?} is not in the output:\n{output}");
     }
 }
 
-pub fn a_healthy_deployment_passes_and_what_was_made_up_is_said() {
+pub fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
     live_test::require_root();
     let ended = ended(&Place::new(), &shop("settings"), "deployment.ready,release.restart");
     let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "example.com/shop/web"];
@@ -73,7 +73,7 @@ pub fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
     assert_says(&ended, 1, &["mute", "held: hardly any request to web fails during the rolling restart"]);
 }
 
-pub fn a_reference_that_leads_nowhere_fails_the_deployment() {
+pub fn a_dangling_reference_fails_the_deployment() {
     live_test::require_root();
     let ended = ended(&Place::new(), &shop("setings"), "deployment.ready");
     assert_says(&ended, 1, &["web does not start: ConfigMap setings does not exist", "kubernetes.starts"]);
@@ -108,10 +108,10 @@ pub fn a_chart_is_rendered_with_the_values_that_are_given() {
     let ended = place.gauntlet(&[&["run", "chart", "--values", "live.yaml"], &only[..]].concat());
     assert_says(&ended, 0, &["1 passed (manifests only)"]);
     let ended = place.gauntlet(&["lint", "chart"]);
-    assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is not there"]);
+    assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
 }
 
-pub fn a_mistake_is_shown_where_it_is_made() {
+pub fn a_mistake_is_reported_at_its_source_line() {
     let place = Place::new();
     for folder in ["base", "production"] {
         std::fs::create_dir(place.path(folder)).expect("the folder can be made");
@@ -124,11 +124,11 @@ pub fn a_mistake_is_shown_where_it_is_made() {
         "apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\nspec: {ports: [{port: 80, targetPort: htp}]}\n",
     );
     write("base/shop.yaml", &shop("setings"));
-    let of_patch = "production/port.yaml:3: Service shop/web: no container of its pods has a port called htp";
+    let of_patch = "production/port.yaml:3: Service shop/web: no container of its pods has a port named htp";
     assert_says(&place.gauntlet(&["lint", "production"]), 1, &[of_patch, "base/shop.yaml:3: Deployment shop/web"]);
 }
 
-pub fn what_names_no_namespace_is_put_into_the_one_that_is_given() {
+pub fn objects_without_a_namespace_get_the_given_one() {
     let place = Place::new();
     let mixed = shop("settings").replace("name: web, namespace: shop", "name: web");
     std::fs::write(place.path("shop.yaml"), mixed).expect("the manifests can be written");
@@ -137,7 +137,7 @@ pub fn what_names_no_namespace_is_put_into_the_one_that_is_given() {
     assert_says(&place.gauntlet(&["lint", "shop.yaml", "-n", "shop"]), 0, &["3 objects, no mistakes"]);
 }
 
-pub fn an_upgrade_is_judged_by_what_becomes_of_the_release_before() {
+pub fn an_upgrade_is_judged_against_the_previous_release() {
     live_test::require_root();
     let place = Place::new();
     let old = shop("settings");
@@ -154,7 +154,7 @@ pub fn an_upgrade_is_judged_by_what_becomes_of_the_release_before() {
         assert_says(&place.gauntlet(&[&["run", "new.yaml"], &only[..]].concat()), code, says);
     };
     upgrade(&old.replace("web:1", "web:2"), 0, &["1 passed (manifests only)"]);
-    // Nobody removes the Deployment of the old name, whose pods have the same labels.
+    // The Deployment with the old name is not pruned, and its pods have the same labels.
     let renamed = old.replace(
         "metadata: {name: web, namespace: shop}\nspec:\n  replicas",
         "metadata: {name: shop, namespace: shop}\nspec:\n  replicas",
@@ -164,7 +164,7 @@ pub fn an_upgrade_is_judged_by_what_becomes_of_the_release_before() {
     upgrade(&old, 3, &["the release changes no workload"]);
 }
 
-pub fn hooks_of_a_chart_are_made_anew_by_an_upgrade() {
+pub fn an_upgrade_recreates_chart_hooks() {
     live_test::require_root();
     let place = Place::new();
     for (chart, tag) in [("old", "web:1"), ("new", "web:2")] {
@@ -193,7 +193,7 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
     assert_says(&place.gauntlet(&run), 1, &["1 failed", "kubernetes.drains"]);
     let accepted = place.gauntlet(&[&run[..], &["--accept", "kubernetes.drains=drained by hand"]].concat());
     assert_says(&accepted, 0, &["1 passed (manifests only)", "accepted failure", "accepted: drained by hand"]);
-    // Another promise is not meant.
+    // Accepting a different promise has no effect.
     let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
     assert_says(&other, 1, &["1 failed"]);
 }

@@ -1,4 +1,4 @@
-//! Everybody gets a verdict, not only root.
+//! Non-root users get a verdict too.
 
 use crate::machine::leftovers_after;
 use crate::support::{Ended, Place, ended};
@@ -13,7 +13,8 @@ spec:
     - {name: tool, image: busybox, command: [sleep, infinity], resources: {limits: {memory: 64Mi}}}
 ";
 
-/// What takes most of a cluster: policies, containers that are held down, cut connections, drains, lost volumes and restores.
+/// The scenarios that demand most of a cluster: policies, held containers, cut connections, drains, lost volumes and
+/// restores.
 const DEMANDING: [&str; 9] = [
     "network.matrix",
     "redis.failover",
@@ -26,7 +27,7 @@ const DEMANDING: [&str; 9] = [
     "backup.faulty",
 ];
 
-/// A run by that user that passes and leaves nothing but its report.
+/// Runs Gauntlet as `user` and asserts that the run passes and leaves nothing but its report.
 fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
     let mut command = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     let state = user.home().join("state");
@@ -56,7 +57,7 @@ pub async fn an_ordinary_user_gets_the_verdicts_of_demanding_scenarios() {
     live_test::require_root();
     host::ensure_programs(&host::programs::OF_USERS, false).await.expect("what users need can be installed");
     let place = Place::new();
-    // Only root can install what the system needs: this does, and starts no cluster.
+    // Only root can install the system's programs. This run installs them without starting a cluster.
     let prepared = place.gauntlet(&["run", "cordum", "--only", "deployment.conformance"]);
     assert_eq!(prepared.code, 0, "{}{}", prepared.stdout, prepared.stderr);
     let user = OrdinaryUser::at_home_in(&place.path("home")).expect("a home");

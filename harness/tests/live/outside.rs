@@ -1,4 +1,4 @@
-//! Clients that come in from outside, by an Ingress and by a Gateway, on an embedded cluster where an nginx stands in place of their
+//! External clients that connect through an Ingress and a Gateway, on an embedded cluster where nginx stands in for the
 //! controller.
 
 use crate::support::{Ended, Place};
@@ -9,14 +9,14 @@ fn ready(overlay: &str) -> Ended {
     live_test::require_program("nginx");
     live_test::require_program("curl");
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/outside");
-    let system = system.to_str().expect("a path of ours is text");
+    let system = system.to_str().expect("the path is UTF-8");
     Place::new().gauntlet(&["run", system, "--overlay", overlay, "--only", "deployment.ready"])
 }
 
 pub fn clients_are_answered_over_every_protocol() {
     let ended = ready("only");
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    // Without an address nobody would have been asked.
+    // Without an address no request would have been sent.
     assert!(!ended.stdout.contains("not judged: the endpoint"), "{}", ended.stdout);
 }
 

@@ -1,8 +1,8 @@
-//! What a run says of the manifests before it starts a cluster.
+//! Remarks that a run prints about the manifests before it starts a cluster.
 
 use crate::support::Place;
 
-pub fn what_does_not_fit_the_contract_or_the_cluster_is_said_before_there_is_a_cluster() {
+pub fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
     // The run looks for the programs of the system first, and installs them.
     live_test::require_root();
     let place = Place::new();
@@ -21,10 +21,10 @@ pub fn what_does_not_fit_the_contract_or_the_cluster_is_said_before_there_is_a_c
     let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.conformance"]);
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     for expected in [
-        "the overlay is not as the contract says: cordum-safety-kernel (replicas: 2, promised 3)",
-        "left out, as they have no effect on this cluster: 1 APIService",
+        "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
+        "omitted because they have no effect on this cluster: 1 APIService",
     ] {
-        assert!(ended.stderr.contains(expected), "{expected:?} was not said:\n{}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
     }
     assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);
 }

@@ -1,4 +1,4 @@
-//! Set-ups that cannot succeed: one clear error, the right exit code, a report that says it, and nothing left behind.
+//! Setups that cannot succeed: one clear error, the right exit code, a report with the error, and nothing left behind.
 
 use crate::support::{self, Ended, Place};
 use std::path::Path;
@@ -6,13 +6,13 @@ use std::path::Path;
 fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
     assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
     for expected in says {
-        assert!(ended.stderr.contains(expected), "{expected:?} was not said:\n{}", ended.stderr);
+        assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
     }
     let clusters = std::fs::read_dir(place.path("state/clusters")).map_or(0, Iterator::count);
     assert_eq!(clusters, 0, "a cluster was left");
 }
 
-/// The JUnit file of the only run says this too, in an element of that name.
+/// Asserts that the JUnit file of the only run contains `element` and the first message.
 fn assert_reported(place: &Place, element: &str, says: &[&str]) {
     let run = std::fs::read_dir(place.path("reports")).expect("reports").flatten().next().expect("a run");
     let junit = std::fs::read_to_string(run.path().join("junit.xml")).expect("a JUnit report");
@@ -30,7 +30,7 @@ fn append(file: &Path, text: &str) {
     std::fs::write(file, before + text).expect("the file can be written");
 }
 
-pub fn an_overlay_that_does_not_render_is_bad_input() {
+pub fn an_overlay_that_does_not_render_is_invalid_input() {
     live_test::require_root();
     let place = Place::new();
     let system = place.system(|text| text);
@@ -53,21 +53,21 @@ pub fn a_deployment_with_a_manifest_that_the_api_refuses_has_failed() {
     assert_reported(&place, "<failure", &["Service cordum/broken"]);
 }
 
-pub fn an_image_that_an_embedded_cluster_does_not_have_says_nothing_of_the_deployment() {
+pub fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
     live_test::require_root();
     let place = Place::new();
     let system = place.system(|text| text);
     let base = system.join("deploy/k8s/base.yaml");
     let text = std::fs::read_to_string(&base).expect("the base is there");
-    std::fs::write(&base, text.replace("image: cordum-dashboard:latest", "image: nobody-has-this:latest")).unwrap();
+    std::fs::write(&base, text.replace("image: cordum-dashboard:latest", "image: missing-image:latest")).unwrap();
     let system = system.to_str().expect("a temporary path is text");
     let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.ready"]);
-    let says = ["cannot run the image nobody-has-this:latest", "cordum-dashboard does not start", "--cluster kind"];
+    let says = ["cannot run the image missing-image:latest", "cordum-dashboard does not start", "--cluster kind"];
     assert_failed(&place, &ended, 3, &says);
     assert_reported(&place, "<error", &["cannot run the image"]);
 }
 
-pub fn a_port_that_is_taken_is_bad_input() {
+pub fn a_port_in_use_is_invalid_input() {
     live_test::require_root();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = taken.local_addr().expect("an address").port().to_string();
@@ -76,14 +76,14 @@ pub fn a_port_that_is_taken_is_bad_input() {
     assert_failed(&place, &ended, 2, &[&format!("port {port}"), "hint:"]);
 }
 
-pub fn a_user_without_subordinate_ids_is_told_what_to_do() {
+pub fn a_user_without_subordinate_ids_gets_a_hint() {
     live_test::require_root();
     use std::os::unix::fs::PermissionsExt;
     use std::os::unix::process::CommandExt;
     live_test::require_program("newuidmap");
     let place = Place::new();
     std::fs::set_permissions(place.folder.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
-    // The build folder may be out of others' reach.
+    // Other users may have no access to the build folder.
     let program = place.path("gauntlet");
     live_test::ordinary_user::copy_program(env!("CARGO_BIN_EXE_gauntlet").as_ref(), &program).expect("a copy");
     let bundled = place.system(|text| text);
@@ -94,14 +94,14 @@ pub fn a_user_without_subordinate_ids_is_told_what_to_do() {
     assert_failed(&place, &ended, 2, &["cannot have an embedded cluster", "hint: run it as root"]);
 }
 
-pub fn a_folder_that_cannot_hold_reports_is_bad_input() {
+pub fn an_unwritable_report_folder_is_invalid_input() {
     live_test::require_root();
     let place = Place::new();
     let ended = place.gauntlet(&["run", "--report", "/proc/nowhere"]);
-    assert_failed(&place, &ended, 2, &["cannot make the folder of reports /proc/nowhere", "hint: name another place"]);
+    assert_failed(&place, &ended, 2, &["cannot create the report folder /proc/nowhere", "hint: choose another folder"]);
 }
 
-pub fn a_full_disk_is_said() {
+pub fn a_full_disk_is_reported() {
     live_test::require_root();
     let place = Place::new();
     let small = place.path("state");

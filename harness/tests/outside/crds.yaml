@@ -1,4 +1,4 @@
-# The two kinds of the Gateway API that the shop uses, as far as anybody looks at them here.
+# The two kinds of the Gateway API that the shop uses, with only the schema that is needed here.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -69,7 +69,7 @@ spec:
           args: [--jetstream, --store_dir, /tmp/bus, --http_port, "8222", --name, marker-bus, --auth, plnt-bus-21]
           ports: [{name: client, containerPort: 4222}, {name: monitor, containerPort: 8222}]
 ---
-# Nobody may reach it: what it says of itself is asked by way of its node.
+# All ingress is denied: its status is queried through its node.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: bus, namespace: planted}

@@ -7,7 +7,7 @@ use std::process::Command;
 
 const CLUSTER: &str = "elsewhere";
 
-/// A cluster that goes when this does.
+/// A cluster that is deleted on drop.
 pub struct Elsewhere {
     pub place: Place,
     pub kubeconfig: String,
@@ -25,7 +25,7 @@ impl Elsewhere {
         Self { place, kubeconfig }
     }
 
-    /// A command about this cluster.
+    /// A `gauntlet` command that targets this cluster.
     pub fn gauntlet(&self, command: &str, more: &[&str]) -> Command {
         self.gauntlet_by(&self.kubeconfig, command, more)
     }
@@ -46,7 +46,7 @@ impl Elsewhere {
         self.kubectl_reading("", arguments)
     }
 
-    /// The same, with this piped to its standard input.
+    /// Runs `kubectl` with `input` piped to its stdin.
     pub fn kubectl_reading(&self, input: &str, arguments: &[&str]) -> String {
         let (reader, mut writer) = std::io::pipe().expect("a pipe");
         writer.write_all(input.as_bytes()).expect("a pipe has room for a few lines");
@@ -58,8 +58,8 @@ impl Elsewhere {
         ended.stdout
     }
 
-    /// Somebody else's way to this cluster, who may do nothing but ask what is allowed.
-    pub fn somebody(&self, name: &str) -> Somebody<'_> {
+    /// Creates a user of this cluster who may only query their own permissions.
+    pub fn restricted_user(&self, name: &str) -> RestrictedUser<'_> {
         let token = {
             self.kubectl(&["--namespace", "default", "create", "serviceaccount", name]);
             self.kubectl(&["--namespace", "default", "create", "token", name])
@@ -69,10 +69,10 @@ impl Elsewhere {
         let theirs = ["--kubeconfig", &kubeconfig, "config"];
         self.kubectl(&[&theirs[..], &["set-credentials", name, "--token", token.trim()]].concat());
         self.kubectl(&[&theirs[..], &["set-context", CLUSTER, "--user", name]].concat());
-        Somebody { cluster: self, name: name.to_owned(), kubeconfig }
+        RestrictedUser { cluster: self, name: name.to_owned(), kubeconfig }
     }
 
-    /// Adds a node that is ready, or so it says.
+    /// Adds a Node object whose status is Ready.
     pub fn join(&self, name: &str) {
         let ready = r#"{"type": "Ready", "status": "True", "reason": "KubeletReady"}"#;
         let node = format!(
@@ -85,26 +85,26 @@ impl Elsewhere {
         self.kubectl(&["replace", "--raw", &format!("/api/v1/nodes/{name}/status"), "--filename", &file]);
     }
 
-    /// Names of what exists of a kind.
+    /// Names of all objects of a kind.
     pub fn names(&self, kind: &str) -> Vec<String> {
         self.kubectl(&["get", kind, "-A", "-o", "name"]).lines().map(str::to_owned).collect()
     }
 }
 
-/// A user of the cluster that is allowed what roles give.
-pub struct Somebody<'a> {
+/// A cluster user with only the permissions that roles grant.
+pub struct RestrictedUser<'a> {
     cluster: &'a Elsewhere,
     name: String,
     kubeconfig: String,
 }
 
-impl Somebody<'_> {
-    /// A command of theirs about the cluster.
+impl RestrictedUser<'_> {
+    /// A `gauntlet` command that targets the cluster as this user.
     pub fn gauntlet(&self, command: &str, more: &[&str]) -> Command {
         self.cluster.gauntlet_by(&self.kubeconfig, command, more)
     }
 
-    /// Allows things in every namespace, each said as `VERB, VERB RESOURCE (GROUP)`.
+    /// Grants permissions in every namespace, each written as `VERB, VERB RESOURCE (GROUP)`.
     pub fn allow<'a>(&self, things: impl IntoIterator<Item = &'a str>) {
         let rules: Vec<Value> = things.into_iter().map(rule).collect();
         let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",

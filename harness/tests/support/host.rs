@@ -1,4 +1,4 @@
-//! What of a run is left on the machine.
+//! Finds leftovers of a run on the host.
 #![allow(dead_code)] // not every test uses all of it
 
 use std::path::Path;
@@ -19,7 +19,7 @@ pub fn leftovers(state: &Path, run: &str) -> Vec<String> {
     left
 }
 
-/// What is left once nothing changes for the better any more, or the deadline has passed.
+/// Polls until there are no leftovers or the deadline has passed, and returns those that remain.
 pub fn leftovers_after(state: &Path, run: &str, deadline: Duration) -> Vec<String> {
     let until = Instant::now() + deadline;
     loop {
@@ -63,7 +63,7 @@ fn cgroups(folder: &Path, run: &str, depth: u32) -> Vec<String> {
     left
 }
 
-/// The machine's own network: nothing of ours may ever show in it.
+/// The host's links, routes and nftables rules, which Gauntlet must never change.
 pub fn network() -> String {
     let output = |program: &str, arguments: &[&str]| {
         let output = Command::new(program).args(arguments).output();

@@ -1,4 +1,4 @@
-//! Running the program as a person does, with a state and a report folder of the test's own.
+//! Runs the `gauntlet` binary as a user does, with separate state and report folders for each test.
 
 pub mod elsewhere;
 
@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
-/// What a command came to.
+/// A command's exit code and output.
 pub struct Ended {
     pub code: i32,
     pub stdout: String,
@@ -27,7 +27,7 @@ impl Place {
         self.folder.path().join(name)
     }
 
-    /// The program, not yet started. Runs say everything that happens, for tests wait for it.
+    /// The command, not yet started. Runs get `--verbose`, because tests wait for lines of that output.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_gauntlet"));
         if arguments.first() == Some(&"run") {
@@ -58,26 +58,26 @@ impl Place {
     }
 }
 
-/// Starts a run and returns when it announces `moment`. The id of the run, and the process.
+/// Starts a run and waits until it prints a line that starts with `moment`. Returns the run id and the process.
 pub fn run_until(mut command: Command, moment: &str) -> (String, Child) {
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
     let mut lines = BufReader::new(child.stderr.take().expect("standard error is piped")).lines();
     let mut run = None;
-    let mut said = String::new();
+    let mut printed = String::new();
     for line in lines.by_ref().map_while(Result::ok) {
         if let Some(rest) = line.strip_prefix("run ") {
             run = rest.split(':').next().map(str::to_owned);
         }
-        said.push_str(&line);
-        said.push('\n');
+        printed.push_str(&line);
+        printed.push('\n');
         if line.starts_with(moment) {
-            // Whatever it says later must not block it.
+            // Keep draining stderr, so that the run does not block on it.
             std::thread::spawn(move || lines.for_each(drop));
-            return (run.expect("a run says its id first"), child);
+            return (run.expect("a run prints its id first"), child);
         }
     }
     let ended = child.wait().expect("the run has closed its output, so it ends");
-    panic!("the run ended with {ended} before it came to `{moment}`:\n{said}");
+    panic!("the run ended with {ended} before it reached `{moment}`:\n{printed}");
 }
 
 pub fn ended(output: Output) -> Ended {

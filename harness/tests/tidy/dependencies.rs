@@ -1,4 +1,5 @@
-//! Which third-party crates are accepted: the lists of `deny.toml`, also where `cargo deny` is not installed. And that each is compiled once.
+//! Checks third-party crates against the lists of `deny.toml`, without needing `cargo deny`, and that each is compiled
+//! only once.
 
 use std::collections::BTreeSet;
 use std::process::Command;

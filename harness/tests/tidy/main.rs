@@ -1,5 +1,5 @@
-//! The rules of the house that a test can check: which crate may depend on which, and that every module says what it is
-//! for. [`dependencies`]: which third-party crates are accepted; [`vocabulary`]: which words are not used any more.
+//! Repository conventions that a test can check: allowed dependencies between crates, and a doc comment on every
+//! module. [`dependencies`] checks third-party crates, [`vocabulary`] retired words.
 
 mod dependencies;
 mod vocabulary;
@@ -13,12 +13,14 @@ fn root() -> PathBuf {
 
 /// Names of our own crates that a manifest, or a part of it, depends on.
 fn own_dependencies(manifest: &str) -> Vec<String> {
-    let ours = |name: &&str| {
-        let of_ours = ["gauntlet", "scenarios", "test-servers"].contains(name);
-        of_ours || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start)) || name.ends_with("-standins")
+    let is_own = |name: &&str| {
+        let is_listed = ["gauntlet", "scenarios", "test-servers"].contains(name);
+        is_listed
+            || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start))
+            || name.ends_with("-standins")
     };
     let names = manifest.lines().filter_map(|line| line.split(['.', ' ', '=']).next());
-    names.filter(ours).map(str::to_owned).collect()
+    names.filter(is_own).map(str::to_owned).collect()
 }
 
 fn manifest(crate_folder: &str) -> String {
@@ -34,7 +36,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/core", &[][..]),
         ("harness/report", &["gauntlet-core"]),
         ("harness/systems", &["gauntlet-core"]),
-        // Faults of the network are the same data everywhere; that crate is pure and depends on nothing of ours.
+        // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/cluster", &["gauntlet-core", "embedded-traffic"]),
         ("harness/provider-embedded", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
@@ -49,8 +51,8 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         for dependency in own_dependencies(building) {
             assert!(allowed.contains(&dependency.as_str()), "{folder} must not depend on {dependency}");
         }
-        // The test program of a crate may be the embedded cluster, and the agent and the stand-ins in it; it may say what it
-        // saw as reports do.
+        // A crate's test binary may act as the embedded cluster, the agent and the stand-ins, and may format findings
+        // as reports do.
         for dependency in own_dependencies(testing) {
             let for_tests = [
                 "cordum-standins",
@@ -110,7 +112,7 @@ fn scenarios_name_no_provider_and_no_system_and_the_agent_no_system() {
 }
 
 #[test]
-fn every_module_says_what_it_is_for() {
+fn every_module_has_a_doc_comment() {
     let files: Vec<PathBuf> =
         ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))).collect();
     assert!(files.len() > 50, "the sources were not found");

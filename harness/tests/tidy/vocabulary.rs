@@ -41,14 +41,14 @@ fn words(text: &str) -> Vec<String> {
     words.into_iter().filter(|word| !word.is_empty()).map(singular).collect()
 }
 
-/// A public item whose members are public without saying so.
+/// A public item whose members are public without `pub`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Item {
     Enum,
     Trait,
 }
 
-/// The item that the next line is in, by the one that this line is in.
+/// The item that encloses the next line, given the item that encloses this one.
 fn item_after(line: &str, item: Option<Item>) -> Option<Item> {
     let opens = |keyword| line.trim_start().starts_with(keyword) && !line.ends_with('}');
     match item {
@@ -61,7 +61,7 @@ fn item_after(line: &str, item: Option<Item>) -> Option<Item> {
     }
 }
 
-/// What a line declares for others to use: items, fields, variants of a public enum and members of a public trait.
+/// The public name that a line declares: an item, a field, a variant of a public enum or a member of a public trait.
 fn public_name(line: &str, item: Option<Item>) -> Option<&str> {
     let line = line.trim_start();
     let is_member = || ["async fn ", "const ", "fn ", "type "].iter().any(|start| line.starts_with(start));
@@ -93,7 +93,7 @@ fn messages(code: &str) -> Vec<(usize, String)> {
     found
 }
 
-/// How long the comment, the literal or else the single character is with which code begins, and what stands in it where it is a
+/// The length of the first token of `code` (a comment, a literal or a single character), and its content if it is a
 /// string literal.
 fn token(code: &str) -> (usize, Option<&str>) {
     let until = |end: &str, from: usize| code[from..].find(end).map_or(code.len(), |at| from + at);
@@ -144,12 +144,12 @@ fn without_variables(literal: &str) -> String {
     text
 }
 
-/// What a line of documentation says, which is the help of the command line where that is defined.
+/// The text of a doc comment line, which is help text in the CLI's modules.
 fn help(line: &str) -> Option<String> {
     line.trim_start().strip_prefix("///").map(str::to_owned)
 }
 
-/// What a line of a template shows: all that is outside of tags and expressions.
+/// The visible text of a template line: everything outside of tags and expressions.
 fn shown(line: &str) -> String {
     let (mut shown, mut end) = (String::new(), None);
     for character in line.chars() {
@@ -167,7 +167,7 @@ fn shown(line: &str) -> String {
     shown
 }
 
-/// The words of a message. A name of somebody else's is one word.
+/// The words of a message. A third-party product name counts as one word.
 fn words_of_message(message: &str) -> Vec<String> {
     words(&message.replace("GitLab", "Gitlab"))
 }
@@ -203,8 +203,8 @@ fn retired_words_occur_in_no_public_name_and_in_no_message() {
             item = item_after(line, item);
         }
         for (number, message) in messages(code) {
-            let said = words_of_message(&message);
-            for (term, _) in retired.iter().filter(|(term, in_messages)| **in_messages && contains(&said, term)) {
+            let text_words = words_of_message(&message);
+            for (term, _) in retired.iter().filter(|(term, in_messages)| **in_messages && contains(&text_words, term)) {
                 note(term, number, &message);
             }
         }
@@ -227,8 +227,8 @@ fn retired_words_are_not_shown_by_the_page() {
     for template in templates {
         let path = template.unwrap().path();
         for (number, line) in std::fs::read_to_string(&path).unwrap().lines().enumerate() {
-            let said = words_of_message(&shown(line));
-            let found = retired.keys().find(|term| contains(&said, term));
+            let text_words = words_of_message(&shown(line));
+            let found = retired.keys().find(|term| contains(&text_words, term));
             assert_eq!(found, None, "{}:{}: {}", path.display(), number + 1, line.trim());
         }
     }

@@ -1,5 +1,5 @@
-//! One try as a process of its own: a `gauntlet run` whose events are read while it is under way, and which is ended as soon as they
-//! have decided it.
+//! Executes one audit attempt as a `gauntlet run` child process, reads its events as they arrive, and terminates it as
+//! soon as they decide the result.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -12,23 +12,23 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 use tokio::process::Command;
 use tokio_util::sync::CancellationToken;
 
-/// What a run has told.
-pub struct Told {
+/// The events that a run wrote.
+pub struct RunOutput {
     pub records: Vec<Record>,
-    /// It was ended since it was decided.
+    /// The run was terminated because its result was decided.
     pub is_ended_early: bool,
 }
 
-/// Runs a command that writes events to its standard output. It is asked to end once `is_decided` says so of the events up to the last
-/// one, or when this is interrupted. It then cleans up, which is waited for.
+/// Runs a command that writes events to stdout. Sends it SIGTERM once `is_decided` is true for the events so far, or on
+/// interruption, and then waits for it to clean up.
 ///
 /// # Errors
-/// It cannot be started, or writes something else.
+/// The command cannot be started, or writes something other than events.
 pub async fn events_of(
     mut command: Command,
     is_decided: impl Fn(&[Record]) -> bool,
     interrupted: &CancellationToken,
-) -> Result<Told, Error> {
+) -> Result<RunOutput, Error> {
     let doing = || "cannot run this program";
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().with_context(doing)?;
@@ -38,7 +38,7 @@ pub async fn events_of(
     let end = async {
         to_end.cancelled().await;
         if let Some(id) = id {
-            // It may have ended by itself.
+            // The process may have exited already.
             let _ = kill(id, Signal::SIGTERM);
         }
         std::future::pending::<Infallible>().await
@@ -54,11 +54,11 @@ pub async fn events_of(
         never = end => match never {},
     };
     child.wait().await.with_context(doing)?;
-    Ok(Told { records: records?, is_ended_early: decided.is_cancelled() })
+    Ok(RunOutput { records: records?, is_ended_early: decided.is_cancelled() })
 }
 
-/// Reads events to the end of the stream, whatever is in it, so that who writes them is never held up. The last line is left out
-/// where it was cut off by a crash.
+/// Reads events to the end of the stream, even after an invalid line, so that the writer never blocks. A last line that
+/// a crash truncated is ignored.
 async fn read(output: impl AsyncRead + Unpin, on_event: impl Fn(&[Record])) -> Result<Vec<Record>, Error> {
     let (mut output, mut line) = (BufReader::new(output), String::new());
     let (mut records, mut unreadable) = (Vec::new(), None);
@@ -95,21 +95,21 @@ mod tests {
         let script = format!(
             "trap 'kill $!; echo '\\''{INTERRUPTED}'\\''; exit 130' TERM; sleep 3600 >&- & echo '{INTERRUPTED}'; wait"
         );
-        let told = events_of(shell(&script), |records| records.len() == 1, &CancellationToken::new()).await.unwrap();
-        assert!(told.is_ended_early);
-        assert_eq!(told.records.len(), 2, "what is told while it cleans up counts");
+        let output = events_of(shell(&script), |records| records.len() == 1, &CancellationToken::new()).await.unwrap();
+        assert!(output.is_ended_early);
+        assert_eq!(output.records.len(), 2, "events written during cleanup count");
     }
 
     #[tokio::test]
     async fn an_interrupted_audit_ends_its_runs_which_decides_nothing() {
         let interrupted = CancellationToken::new();
         interrupted.cancel();
-        let told = events_of(shell("exec sleep 3600"), |_| true, &interrupted).await.unwrap();
-        assert!(!told.is_ended_early && told.records.is_empty());
+        let output = events_of(shell("exec sleep 3600"), |_| true, &interrupted).await.unwrap();
+        assert!(!output.is_ended_early && output.records.is_empty());
     }
 
     #[tokio::test]
-    async fn a_line_that_was_cut_off_is_left_out_and_another_that_is_no_event_is_an_error() {
+    async fn a_truncated_line_is_ignored_and_an_invalid_line_is_an_error() {
         let cut = format!("{INTERRUPTED}\n{{\"schema\":2,\"at_");
         assert_eq!(read(cut.as_bytes(), |_| ()).await.unwrap(), [Record::new(5, Event::Interrupted)]);
         let error = read(format!("hello\n{INTERRUPTED}\n").as_bytes(), |_| ()).await.unwrap_err();

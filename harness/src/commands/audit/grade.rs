@@ -1,4 +1,4 @@
-//! What a run says of the checks: whether the expected one has noticed the mutant, or whether the healthy deployment passed.
+//! Grades an audit run: whether the expected check detected the mutant, or whether the healthy deployment passed.
 
 use super::tries::{Effort, Target, Try};
 use gauntlet_core::event::{Event, Record};
@@ -9,8 +9,8 @@ use gauntlet_report::model::ScenarioOutcome;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Whether the last of these events has decided the try, so that its run can end: the expected check is broken, and not for want of a
-/// proof that the fault took effect.
+/// Whether the last event decides the attempt, so that its run can be terminated: the expected check is broken, and
+/// either it involves no fault or every injected fault is proven to have taken effect.
 pub fn is_decided(one: &Try, records: &[Record]) -> bool {
     let Some(Event::Checked { result, .. }) = records.last().map(|record| &record.event) else { return false };
     // Without a cluster there is nothing to wait for.
@@ -32,7 +32,7 @@ fn is_without_fault(result: &CheckResult) -> bool {
     result.check.situation == Some(Situation::NoFault)
 }
 
-/// What each scenario of a try came to. `is_ended_early` says that the run was ended once it was decided.
+/// Grades each scenario of an attempt. `is_ended_early` means that the run was terminated once it was decided.
 pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -> Vec<Audited> {
     let graded = |scenario: &String| {
         let (grade, why) = match (run.outcome(scenario), &one.target) {
@@ -69,14 +69,14 @@ fn of_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ende
             (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(broken(outcome)), target.expected()))
         }
         "passed" => (Grade::Survived, String::new()),
-        // The verdict only says that the run was ended.
+        // The verdict only reflects that the run was terminated.
         _ if is_ended_early && expected().any(|result| is_proven(&outcome.observations, result)) => by_expected(),
         _ => (Grade::Unclear, unclear(run, outcome)),
     }
 }
 
-/// Whether it is due to the fault, or to none: what a verdict asks for, but for the proof that the fault is healed, which an ended run
-/// cannot have.
+/// Whether the result involves no fault or is proven to be due to the fault. This is what a verdict requires, except
+/// for the proof of healing, which a terminated run cannot have.
 fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
     let faults = &observations.faults;
     is_without_fault(result)

@@ -1,10 +1,10 @@
-//! Which runs an audit needs: decided from the mutants, before anything is started.
+//! Plans the runs of an audit from its mutants, before anything is started.
 
 use gauntlet_core::{Check, Contract};
 use gauntlet_systems::Mutant;
 use std::collections::BTreeMap;
 
-/// What a try needs, the quickest first.
+/// The resources that an attempt needs, quickest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effort {
     /// The manifests alone decide, without a cluster.
@@ -20,38 +20,38 @@ pub enum Effort {
 pub struct Try {
     pub effort: Effort,
     pub overlay: String,
-    /// Of the healthy deployment several run on one cluster; each mutant has its own.
+    /// Several scenarios share a cluster on the healthy deployment; each mutant has its own cluster.
     pub scenarios: Vec<String>,
     pub target: Target,
 }
 
-/// What is deployed.
+/// The deployment under test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// The promise that it breaks as results may name it: by the id of an expectation, or of the promise that says the same.
-        /// Empty where any will do.
+        /// Ids under which results may report the broken promise: that of an expectation, or of the equivalent promise.
+        /// Empty if any promise counts.
         promises: Vec<String>,
     },
 }
 
 impl Target {
-    /// Whether a check is there to notice this; none is for the healthy deployment.
+    /// Whether `check` is expected to detect this mutant. Always false for the healthy deployment.
     pub fn expects(&self, check: &Check) -> bool {
         let Self::Mutant { mutant, promises } = self else { return false };
         mutant.is_noticed_by(check) && (promises.is_empty() || promises.contains(&check.promise))
     }
 
-    /// The id of the check or the promise that has to notice it, or else the name of the scenario.
+    /// The id of the check or promise that must detect the mutant, or else the name of the scenario.
     pub fn expected(&self) -> &str {
         let Self::Mutant { mutant, .. } = self else { return "" };
         mutant.check.as_ref().or(mutant.promise.as_ref()).unwrap_or(&mutant.scenario)
     }
 }
 
-/// Runs of the mutants, and `healthy` runs of the same scenarios on the overlays that these are variants of; the quickest first.
+/// Plans one run per mutant, and `healthy` runs of the same scenarios on the mutants' base overlays; quickest first.
 ///
 /// A scenario without `effort` is not run on the healthy deployment: that would be rolled out over itself, which changes nothing.
 pub fn tries(
@@ -65,7 +65,7 @@ pub fn tries(
     let mut groups: BTreeMap<(Effort, String, Option<&str>), Vec<String>> = BTreeMap::new();
     for mutant in mutants {
         let Some(effort) = effort(&mutant.scenario) else { continue };
-        // Those with faults take long, so that they are worth a cluster each.
+        // Scenarios with faults are slow, so each gets its own cluster.
         let alone = (effort == Effort::Faults).then_some(mutant.scenario.as_str());
         let scenarios = groups.entry((effort, overlay(mutant), alone)).or_default();
         if !scenarios.contains(&mutant.scenario) {
@@ -74,7 +74,7 @@ pub fn tries(
     }
     let mut tries = Vec::new();
     for ((effort, overlay, _), scenarios) in groups {
-        // The same manifests come to the same each time.
+        // Manifest checks are deterministic.
         let runs = if effort == Effort::Manifests { healthy.min(1) } else { healthy };
         let one = Try { effort, overlay, scenarios, target: Target::Healthy };
         tries.extend((0..runs).map(|_| one.clone()));
@@ -153,7 +153,7 @@ objectives: {}
     }
 
     #[test]
-    fn only_what_may_differ_runs_several_times_on_the_healthy_deployment() {
+    fn only_nondeterministic_scenarios_repeat_on_the_healthy_deployment() {
         for (scenario, healthy, runs) in [
             ("manifests.a", 10, 1),
             ("looks.a", 10, 10),
@@ -166,7 +166,7 @@ objectives: {}
     }
 
     #[test]
-    fn a_mutant_is_there_for_its_check_and_its_promise() {
+    fn a_mutant_expects_its_check_and_its_promise() {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let expects = |promise, check, result: &Check| {
             let one = tries(&contract, &[mutant("a.b", promise, check)], 0, |_| None).remove(0);

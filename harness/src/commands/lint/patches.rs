@@ -1,5 +1,4 @@
-//! Where a mistake comes from that a kustomization makes of objects which were right before: its patches, not the files of the
-//! objects.
+//! Attributes mistakes that a kustomization introduces to its patches instead of the files of the patched objects.
 
 use crate::deployment::manifests::{self, is_kustomization, kustomization_of, plain, relative};
 use gauntlet_core::Error;
@@ -8,17 +7,17 @@ use gauntlet_report::lint::Located;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
-/// Mistakes that a kustomization has, by their places in the list of all.
+/// The mistakes of one kustomization, as indexes into the list of all mistakes.
 struct Layer {
     folder: PathBuf,
     open: Vec<usize>,
-    /// Whether it, or one that builds on it, gives its objects other names.
+    /// Whether this kustomization, or one that builds on it, renames its objects.
     renames: bool,
 }
 
-/// Puts every mistake that is not there without the patches of an overlay, of one below it or of a component, where these patches are.
-/// Files are named as seen from `here`. What cannot be rendered without its patches stays where it is. `namespace` is for objects that
-/// name none.
+/// Relocates each mistake that patches introduce (of the overlay, a base or a component) to those patches. File paths
+/// are relative to `here`. A mistake keeps its location if the kustomization cannot be rendered without its patches.
+/// `namespace` is for objects that set none.
 pub async fn locate(overlay: &Path, here: &Path, namespace: Option<&str>, found: &mut [Located]) {
     let mut layers = vec![Layer { folder: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
     while let Some(layer) = layers.pop() {
@@ -47,7 +46,7 @@ pub async fn locate(overlay: &Path, here: &Path, namespace: Option<&str>, found:
     }
 }
 
-/// Takes those out of the open mistakes that are there as well.
+/// Removes from `open` the mistakes that also occur in `there`, and returns them.
 fn take(
     open: &mut Vec<usize>,
     found: &[Located],
@@ -65,7 +64,7 @@ fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
     let ((old_kind, old_name), (new_kind, new_name)) = (kind_and_name(&old.object), kind_and_name(&new.object));
     let is_named = if renames { new_name.contains(old_name) } else { new_name == old_name };
     let (old_problem, new_problem) = (&old.problem, &new.problem);
-    // What they are about may have another name as well.
+    // The object that the mistakes refer to may have been renamed too.
     let is_about = renames || old_problem.about == new_problem.about;
     old_kind == new_kind && is_named && old.breaks == new.breaks && old_problem.is_alike(new_problem) && is_about
 }
@@ -96,13 +95,13 @@ impl Kustomization {
         })
     }
 
-    /// The mistakes of its resources with so many of its components.
+    /// The mistakes of its resources with only the first `components` components applied.
     async fn without_patches(&self, components: usize, namespace: Option<&str>) -> Result<Vec<Located>, Error> {
         let read = manifests::without_patches(&self.resources, &self.components[..components], namespace).await?;
         Ok(super::mistakes(&read, None))
     }
 
-    /// Says of a mistake that it is made here: by a patch, by an object that is added, or by the kustomization itself.
+    /// Locates a mistake in this kustomization: in a patch, an added resource, or the kustomization file itself.
     fn claim(&self, mistake: &mut Located, renames: bool, here: &Path) {
         let (kind, name) = kind_and_name(&mistake.object);
         let in_file = |path: &PathBuf| {
@@ -125,7 +124,8 @@ fn is_name(word: &str, name: &str, renames: bool) -> bool {
     word == name || (renames && word.len() >= SHORTEST && name.contains(word))
 }
 
-/// The line, counted from 1, on which the patch of an object begins within a kustomization: one that names it, or all of its kind.
+/// The 1-based line on which an object's inline patch begins: a patch that names it, or one for all objects of its
+/// kind.
 fn inline_patch(text: &str, kind: &str, is_name: impl Fn(&str) -> bool) -> Option<usize> {
     let lines: Vec<(usize, &str)> =
         text.lines().enumerate().skip_while(|(_, line)| !line.starts_with("patches")).collect();
@@ -147,7 +147,7 @@ fn words(line: &str) -> impl Iterator<Item = &str> {
     line.split([' ', ',', ':', '{', '}', '[', ']', '"', '\'']).filter(|word| !word.is_empty())
 }
 
-/// Of `Kind namespace/name`, and of `Kind name`.
+/// Splits `Kind namespace/name` or `Kind name`.
 fn kind_and_name(object: &str) -> (&str, &str) {
     let (kind, name) = object.split_once(' ').unwrap_or((object, ""));
     (kind, name.rsplit('/').next().unwrap_or(name))

@@ -19,15 +19,15 @@ impl CommandLineProvider for Embedded {
     /// Cleans clusters of kind too, since both live on this machine.
     async fn clean(&self, yes: bool) -> Result<Cleaned, Error> {
         let kind = kind::from_arguments(&Details::default())?;
-        let remarks = orphans::adopt(&kind, yes).await.unwrap_or_else(|trouble| {
-            tracing::info!(%trouble, "whether Docker has clusters that are on no record is not known");
+        let remarks = orphans::adopt(&kind, yes).await.unwrap_or_else(|error| {
+            tracing::info!(%error, "cannot check Docker for unrecorded clusters");
             vec![]
         });
         let mut cleaned = clean_embedded(self).await;
         let of_kind = kind::clean_recorded(&kind).await;
         cleaned.done.extend(of_kind.done);
         cleaned.errors.extend(of_kind.errors);
-        // A run that neither provider knows was elsewhere.
+        // A run that neither provider knows used another cluster.
         cleaned.elsewhere.retain(|run| of_kind.elsewhere.contains(run));
         Ok(Cleaned { remarks, ..cleaned })
     }

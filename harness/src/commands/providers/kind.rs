@@ -1,4 +1,4 @@
-//! Clusters of kind: Docker and kind must be there, and nodes may have to pull images.
+//! Kind clusters: Docker and kind must be installed, and nodes may have to pull images.
 
 use super::{CommandLineProvider, Details, PreparedRun, orphans};
 use crate::cli::KindArgs;
@@ -18,7 +18,10 @@ impl CommandLineProvider for Kind {
         let objects = run.system.render().await?.objects.clone();
         let pulled = self.to_be_pulled(&self.adapt(objects, &run.system.contract.images)).await?;
         if !pulled.is_empty() {
-            eprintln!("not in the local engine, so nodes pull it unless an archive has it: {}", pulled.join(", "));
+            eprintln!(
+                "images not in the local Docker engine, which nodes pull unless an archive has them: {}",
+                pulled.join(", ")
+            );
         }
         Ok(())
     }
@@ -28,29 +31,29 @@ impl CommandLineProvider for Kind {
         let mut cleaned = clean_recorded(self).await;
         match orphans {
             Ok(remarks) => cleaned.remarks = remarks,
-            Err(trouble) => cleaned.errors.push(trouble),
+            Err(error) => cleaned.errors.push(error),
         }
         Ok(cleaned)
     }
 }
 
-/// Cleans up what is on record on this machine.
+/// Cleans up the clusters that are recorded on this machine.
 pub async fn clean_recorded(provider: &Kind) -> Cleaned {
     let mut cleaned = clean::clean(&provider.state_dir, provider).await;
     clean::end_orphans(&provider.state_dir, provider, &mut cleaned).await;
     cleaned
 }
 
-/// The provider with the options of the command line.
+/// Creates the provider from the command-line options.
 ///
 /// # Errors
-/// A configuration or a version that does not exist.
+/// The configuration or the Kubernetes version does not exist.
 pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
     let none = KindArgs::default();
     let arguments = details.kind.unwrap_or(&none);
     let agent = match details.agent_image {
         Some(image) => Agent::Given(image.to_owned()),
-        // A name of its own, so that runs at once do not remove each other's; and no `latest`, which nodes would pull.
+        // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
         None => Agent::Built {
             name: format!("gauntlet/agent:{}", uuid::Uuid::new_v4().simple()),
             base: arguments.agent_base.clone().unwrap_or_else(base::of_this_machine),

@@ -1,4 +1,4 @@
-//! An existing cluster: its other users must not be surprised, so a person agrees to everything beforehand.
+//! Existing clusters: they have other users, so every change needs confirmation in advance.
 
 use super::{CommandLineProvider, Details, PreparedRun};
 use crate::cli::ClusterArgs;
@@ -17,13 +17,13 @@ use gauntlet_provider_embedded::default_state_dir;
 use serde_json::Value;
 use std::time::Duration;
 
-/// How long namespaces may take to go.
+/// Timeout for namespaces to be deleted.
 const GONE_WITHIN: Duration = Duration::from_secs(180);
 
-/// The provider with the options of the command line.
+/// Creates the provider from the command-line options.
 ///
 /// # Errors
-/// No context is named.
+/// `--context` is missing.
 pub fn from_arguments(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Kubeconfig, Error> {
     let Some(context) = arguments.context.clone() else {
         return Err(Error::input("--cluster kubeconfig requires --context")
@@ -45,7 +45,7 @@ impl CommandLineProvider for Kubeconfig {
         consent::ask(plan(self, run, objects), run.arguments.cluster.yes)
     }
 
-    /// Runs that live on this machine are left alone; of runs on other machines only a person can know whether they live.
+    /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
     async fn clean(&self, yes: bool) -> Result<Cleaned, Error> {
         self.check().await?;
         let access = self.access().await?;
@@ -55,7 +55,10 @@ impl CommandLineProvider for Kubeconfig {
             ownership::runs(&access).await?.into_iter().filter(|run| !alive.contains(run)).collect();
         if !dead.is_empty() {
             let context = &self.context;
-            consent::ask(format!("everything of these runs in context {context} will go: {}\n", dead.join(", ")), yes)?;
+            consent::ask(
+                format!("all objects of these runs in context {context} will be deleted: {}\n", dead.join(", ")),
+                yes,
+            )?;
         }
         let mut cleaned = clean::clean(&state_dir, self).await;
         cleaned.elsewhere.clear();
@@ -89,7 +92,11 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
         capabilities: cluster.capabilities(&needs),
         namespaces,
         objects,
-        kinds: prerequisites.crds.iter().map(|file| format!("the kinds of {}", file.path.value)).collect(),
+        kinds: prerequisites
+            .crds
+            .iter()
+            .map(|file| format!("the CustomResourceDefinitions of {}", file.path.value))
+            .collect(),
         beside: peers.filter(|_| tries("network.matrix")).map(|peer| peer.namespace.clone()).collect(),
         scenarios: planned
             .iter()

@@ -1,5 +1,5 @@
-//! What the command line asks of a provider besides clusters: to settle everything before a run, and to clean up after dead
-//! ones. One module for each provider; `orphans` are clusters of kind that are on no record.
+//! Provider operations that only the command line needs: preparing a run and cleaning up after dead runs. There is one
+//! module per provider; `orphans` handles unrecorded kind clusters.
 
 mod embedded;
 mod kind;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// A provider as the command line uses it.
 #[async_trait]
 pub trait CommandLineProvider: Provider {
-    /// Checks, installs or asks for everything that must be settled before a run begins.
+    /// Checks and installs requirements, or asks for confirmation, before a run begins.
     ///
     /// # Errors
     /// Something is missing, or the user did not agree.
@@ -42,7 +42,7 @@ pub struct PreparedRun<'a> {
     pub scenarios: &'a [Planned],
 }
 
-/// Options of single providers.
+/// Provider-specific options.
 #[derive(Default)]
 pub struct Details<'a> {
     pub agent_image: Option<&'a str>,
@@ -64,8 +64,8 @@ const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
 pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn CommandLineProvider>, Error> {
     let name = arguments.cluster.as_str();
     if !NAMES.contains(&name) {
-        let trouble = Error::input(format!("unknown cluster provider `{name}`"));
-        return Err(suggest::sentence(name, NAMES).into_iter().fold(trouble, Error::hint));
+        let error = Error::input(format!("unknown cluster provider `{name}`"));
+        return Err(suggest::sentence(name, NAMES).into_iter().fold(error, Error::hint));
     }
     if name == "kubeconfig" {
         return Ok(Arc::new(kubeconfig::from_arguments(arguments, details)?));

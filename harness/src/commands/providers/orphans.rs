@@ -1,27 +1,27 @@
-//! Clusters of kind that Docker has and that are on no record here: those of runs that died here are taken on record
-//! again; others may belong to other users, and are deleted only with `--yes`.
+//! Kind clusters that exist in Docker but are not recorded on this machine. Those of local dead runs are adopted;
+//! others may belong to other users and are deleted only with `--yes`.
 
 use gauntlet_cluster::provider::kind::Kind;
 use gauntlet_core::Error;
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::retained;
 
-/// Takes on record what may be deleted, and returns a remark for each of the others.
+/// Records the clusters that may be deleted, and returns a remark for each of the others.
 ///
 /// # Errors
-/// Docker or the records cannot be asked, or a record cannot be written.
+/// Docker or the records cannot be queried, or a record cannot be written.
 pub async fn adopt(kind: &Kind, yes: bool) -> Result<Vec<String>, Error> {
     let mut remarks = Vec::new();
     for id in kind.lost().await? {
         let known = Known {
-            lives: is_of_one(&id, &RunRecord::alive(&kind.state_dir)?),
-            died: is_of_one(&id, &dead(kind)?),
+            lives: belongs_to_any(&id, &RunRecord::alive(&kind.state_dir)?),
+            died: belongs_to_any(&id, &dead(kind)?),
             is_kept: retained::why(&kind.state_dir, &id).is_some(),
         };
         match action(known, yes) {
             OrphanAction::Adopt => kind.adopt(&id)?,
             OrphanAction::Warn => remarks.push(format!(
-                "a cluster of kind is here that is on no record: {id}; if nobody uses it, `gauntlet clean --cluster kind \
+                "found an unrecorded kind cluster: {id}; if it is unused, `gauntlet clean --cluster kind \
                  --yes` deletes it"
             )),
             OrphanAction::Ignore => {}
@@ -34,14 +34,14 @@ fn dead(kind: &Kind) -> Result<Vec<String>, Error> {
     Ok(RunRecord::dead(&kind.state_dir)?.iter().map(|record| record.run().to_owned()).collect())
 }
 
-fn is_of_one(id: &str, runs: &[String]) -> bool {
+fn belongs_to_any(id: &str, runs: &[String]) -> bool {
     runs.iter().any(|run| id.strip_prefix(run.as_str()).is_some_and(|rest| rest.starts_with('-')))
 }
 
-/// What is known here of a cluster that is on no record.
+/// Local knowledge about an unrecorded cluster.
 #[derive(Debug, Clone, Copy)]
 struct Known {
-    /// Its run lives.
+    /// Its run is alive.
     lives: bool,
     /// Its run died.
     died: bool,
@@ -85,7 +85,7 @@ mod tests {
     #[test]
     fn a_cluster_is_of_the_run_whose_id_it_begins_with() {
         let runs = ["r1".to_owned()];
-        assert!(is_of_one("r1-1-1", &runs));
-        assert!(!is_of_one("r10-1-1", &runs) && !is_of_one("r1", &runs));
+        assert!(belongs_to_any("r1-1-1", &runs));
+        assert!(!belongs_to_any("r10-1-1", &runs) && !belongs_to_any("r1", &runs));
     }
 }

@@ -1,10 +1,10 @@
-//! Clusters that Docker has and that nothing is remembered of.
+//! Clusters that exist in Docker but are not recorded.
 
 use crate::machine::{Machine, NOWHERE};
 use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
 
-/// Of nobody's run here.
+/// A cluster id that belongs to no run on this machine.
 const STRANGE: &str = "20260101-000000-abcd-1-1";
 
 pub fn clusters_without_a_record_are_deleted_only_with_yes() {
@@ -15,19 +15,19 @@ pub fn clusters_without_a_record_are_deleted_only_with_yes() {
     for arguments in [&["clean"][..], &["clean", "--cluster", "kind"]] {
         let cleaned = machine.gauntlet(arguments);
         assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-        assert!(cleaned.stdout.contains(&format!("that is on no record: {STRANGE}")), "{}", cleaned.stdout);
+        assert!(cleaned.stdout.contains(&format!("unrecorded kind cluster: {STRANGE}")), "{}", cleaned.stdout);
         assert!(cleaned.stdout.contains("gauntlet clean --cluster kind --yes"), "{}", cleaned.stdout);
         assert!(machine.lists_cluster(&strange), "{:?}", machine.calls());
     }
     let cleaned = machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]);
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
     assert!(!machine.lists_cluster(&strange), "{:?}", machine.calls());
-    // No run has made it.
+    // No run created this cluster.
     assert!(machine.lists_cluster(mine), "{:?}", machine.calls());
     assert_eq!(machine.gauntlet(&["clean", "--cluster", "kind"]).stdout, "nothing to clean\n");
 }
 
-pub fn what_is_of_a_run_that_died_here_goes_without_a_record_of_its_own() {
+pub fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
     let machine = Machine::new(NOWHERE);
     let run = RunId::new(0, 1);
     let (id, kept) = (format!("{run}-1-1"), RunId::new(0, 2));
@@ -45,7 +45,7 @@ pub fn what_is_of_a_run_that_died_here_goes_without_a_record_of_its_own() {
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&format!("{kept}-1-1")));
 }
 
-pub fn an_engine_that_cannot_be_asked_is_told_where_its_clusters_are_meant() {
+pub fn a_docker_failure_is_reported_only_with_cluster_kind() {
     let machine = Machine::new(NOWHERE);
     let fails = [("FAKE_FAIL", "docker ps")];
     assert_eq!(machine.clean_with(&fails).stdout, "nothing to clean\n");
