@@ -5,17 +5,17 @@
 ARG BASE=debian:12-slim
 
 FROM ${BASE} AS collected
-# What is left after a run that was killed is found by this.
+# Identifies leftovers of a killed run.
 ARG RUN=none
 LABEL gauntlet.test/run=${RUN}
 RUN { test -x /usr/sbin/nft && command -v strip > /dev/null; } \
     || { apt-get update && apt-get install --yes --no-install-recommends nftables binutils; } \
     || test -x /usr/sbin/nft
 COPY gauntlet /image/gauntlet
-# What a debugger would want is most of the program. A base that has no `strip` and cannot install it keeps it.
+# Debug information is most of the binary. It is kept if the base image has no `strip` and cannot install it.
 RUN if command -v strip > /dev/null; then strip /image/gauntlet; fi
-# The loader lists what the programs need; each is copied to where it was. That they start with nothing else around
-# proves that they will start in a pod. Certificate authorities of the base come along, for clients of HTTPS.
+# The loader lists the shared libraries; each is copied to its original path. Starting the programs in isolation proves that
+# they will start in a pod. The base image's CA certificates are included, for HTTPS clients.
 RUN set -eu; \
     chmod 0755 /image/gauntlet; \
     mkdir -p /image/usr/sbin; \

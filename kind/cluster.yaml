@@ -6,7 +6,7 @@ apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
   - role: control-plane
   # The first worker has ports on this machine for an ingress controller, which finds it by the label that manifests for
-  # kind select. Port 0 lets kind choose a free one, so that several clusters fit on one machine; the run tells which.
+  # kind select. Port 0 lets kind choose a free one, so that several clusters fit on one machine; the run reports the port.
   - role: worker
     labels: {ingress-ready: "true"}
     extraPortMappings:

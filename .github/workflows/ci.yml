@@ -1,4 +1,4 @@
-# Every change: what CONTRIBUTING.md asks for before it lands, which ends with the README's test command.
+# Runs on every change: the checks that CONTRIBUTING.md requires, ending with the README's test command.
 name: ci
 on:
   push:
@@ -24,8 +24,8 @@ jobs:
           restore-keys: ${{ runner.os }}-
       - uses: taiki-e/install-action@v2
         with: {tool: cargo-deny}
-      # Embedded clusters need root; what they need besides is installed by the tests. No test may be ignored for want of
-      # something, or a job could pass without having tested anything.
+      # Embedded clusters need root; the tests install the other prerequisites. No test may be skipped for a missing
+      # prerequisite, or a job could pass without testing anything.
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           bash .ci/run

@@ -7,10 +7,10 @@ on:
   workflow_dispatch:
     inputs:
       seed:
-        description: Make the random choices of an earlier run
+        description: Random seed, to reproduce an earlier run
         default: ""
       scenarios:
-        description: Scenarios to run, separated by blanks; by default all
+        description: Scenarios to run, separated by spaces; by default all
         default: ""
 permissions:
   contents: read
@@ -39,7 +39,7 @@ jobs:
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p gauntlet --test live -- --include-ignored --test-threads=1
-  # Whether each mutant breaks the promise that it is meant to, which its test does not ask.
+  # Checks that each mutant breaks the intended promise, which its test does not verify.
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -51,7 +51,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet
       - run: sudo target/debug/gauntlet audit ${{ matrix.system }}
-  # The other release of Debian that the README names; tests run on the first.
+  # The second Debian release that the README lists; tests run on the first.
   debian:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -101,5 +101,5 @@ jobs:
         with:
           report_paths: gauntlet-reports/*/junit.xml
           check_name: ${{ matrix.system }} ${{ matrix.kubernetes }} ${{ matrix.kind-config }}
-          # The run itself has failed the job where a promise was broken.
+          # The run step has already failed the job if a promise was broken.
           fail_on_failure: false

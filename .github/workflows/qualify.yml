@@ -24,11 +24,11 @@ on:
         type: string
         required: true
       overlay:
-        description: The overlay; by default the one that the contract says
+        description: The overlay; by default the contract's default overlay
         type: string
         default: ""
       scenarios:
-        description: Scenarios to run, separated by blanks; by default all
+        description: Scenarios to run, separated by spaces; by default all
         type: string
         default: ""
       kubernetes:
@@ -36,7 +36,7 @@ on:
         type: string
         default: '["1.36"]'
       kind-config:
-        description: A configuration of kind, bundled or a file in the calling repository
+        description: A kind configuration, bundled or a file in the calling repository
         type: string
         default: ""
       kind-version:
@@ -44,27 +44,27 @@ on:
         type: string
         default: v0.33.0
       node-image:
-        description: The image of the nodes of kind, in the place of the one for each version
+        description: The kind node image, overriding the default for each version
         type: string
         default: ""
       image-archives:
-        description: Archives of images to load, in the calling repository, separated by blanks
+        description: Archives of images to load, in the calling repository, separated by spaces
         type: string
         default: ""
       agent-base:
-        description: The image whose libraries the agent's image is built with; by default of the runner's distribution
+        description: The base image for the agent image; by default that of the runner's distribution
         type: string
         default: ""
       agent-image:
-        description: The agent's image, where it exists already
+        description: A prebuilt agent image
         type: string
         default: ""
       parallel:
-        description: Clusters at once in each job; by default one
+        description: Number of concurrent clusters in each job; by default one
         type: string
         default: ""
       seed:
-        description: Make the random choices of an earlier run
+        description: Random seed, to reproduce an earlier run
         type: string
         default: ""
 permissions:
@@ -75,7 +75,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     strategy:
-      # One version's broken promise says nothing of the others.
+      # A failure on one version must not cancel the others.
       fail-fast: false
       matrix:
         kubernetes: ${{ fromJSON(inputs.kubernetes) }}
@@ -108,7 +108,7 @@ jobs:
         uses: mikepenz/action-junit-report@v5
         with:
           report_paths: gauntlet-reports/*/junit.xml
-          # A check of its own would ask for a permission that callers may not have.
+          # A separate check run would need a permission that callers may not have.
           annotate_only: true
-          # The run itself has failed the job where a promise was broken.
+          # The run step has already failed the job if a promise was broken.
           fail_on_failure: false

@@ -1,5 +1,4 @@
-# A tag: the program, a Debian package of it, the image of the agent, and an image that runs Gauntlet itself, for both
-# platforms.
+# On a tag, releases the binary, its Debian package, the agent image and the Gauntlet image, for both platforms.
 name: release
 on:
   push:
@@ -11,7 +10,7 @@ jobs:
     strategy:
       matrix:
         include:
-          # The oldest C library that is at hand: programs run with newer ones.
+          # Build against the oldest available C library: the binary also runs with newer ones.
           - {runner: ubuntu-22.04, arch: amd64}
           - {runner: ubuntu-22.04-arm, arch: arm64}
     runs-on: ${{ matrix.runner }}
@@ -33,7 +32,7 @@ jobs:
           tar --create --gzip --file "gauntlet-linux-$ARCH.tar.gz" --directory image gauntlet
           sha256sum "gauntlet-linux-$ARCH.tar.gz" > "gauntlet-linux-$ARCH.tar.gz.sha256"
           packaging/deb image/gauntlet "$VERSION" packages
-      - name: Try the package without its source
+      - name: Test the package without the source tree
         run: |
           set -euo pipefail
           sudo apt-get update

@@ -3,62 +3,62 @@
 #   - uses: OWNER/gauntlet/.github/actions/run@main
 #     with: {system: ./my-system, overlay: production}
 name: gauntlet
-description: Deploys a system on clusters of kind, breaks it on purpose, and fails when a promise was broken
+description: Deploys a system on kind clusters, breaks it on purpose, and fails when a promise was broken
 inputs:
   system:
     description: The folder with the system.yaml, or the name of a bundled system
     required: true
   overlay:
-    description: The overlay; by default the one that the contract says
+    description: The overlay; by default the contract's default overlay
     default: ""
   scenarios:
-    description: Scenarios to run, separated by blanks; by default all
+    description: Scenarios to run, separated by spaces; by default all
     default: ""
   cluster:
-    description: Where clusters come from, kind or embedded (which needs root)
+    description: The cluster provider, kind or embedded (which needs root)
     default: kind
   kubernetes:
-    description: The version of Kubernetes on clusters of kind, for example 1.36
+    description: The version of Kubernetes on kind clusters, for example 1.36
     default: ""
   kind-config:
-    description: A configuration of kind, bundled or a file
+    description: A kind configuration, bundled or a file
     default: ""
   kind-version:
     description: The release of kind to install
     default: v0.33.0
   node-image:
-    description: The image of the nodes of kind, in the place of the one for that version
+    description: The kind node image, overriding the default for that version
     default: ""
   image-archives:
-    description: Archives of images to load, separated by blanks
+    description: Archives of images to load, separated by spaces
     default: ""
   agent-base:
-    description: The image whose libraries the agent's image is built with; by default of the runner's distribution
+    description: The base image for the agent image; by default that of the runner's distribution
     default: ""
   agent-image:
-    description: The agent's image, where it exists already
+    description: A prebuilt agent image
     default: ""
   parallel:
-    description: Clusters at once; by default one of kind
+    description: Number of concurrent clusters; by default one with kind
     default: ""
   version:
     description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source
     default: ""
   repository:
-    description: The repository whose release that is, as OWNER/NAME; by default the one that this action is from
+    description: The repository of that release, as OWNER/NAME; by default the one that this action is from
     default: ""
   seed:
-    description: Make the random choices of an earlier run
+    description: Random seed, to reproduce an earlier run
     default: ""
   report:
-    description: Where the folder of the run is made
+    description: Where the run's folder is created
     default: gauntlet-reports
   artifact:
     description: The name of the artefact with the run's folder; must differ between jobs of one workflow
     default: gauntlet
 outputs:
   report:
-    description: Where the folder of the run was made
+    description: Where the run's folder was created
     value: ${{ inputs.report }}
 runs:
   using: composite
@@ -139,14 +139,14 @@ runs:
         read -ra scenarios <<< "$SCENARIOS"
         for scenario in "${scenarios[@]}"; do arguments+=(--only "$scenario"); done
         "$PROGRAM" "${arguments[@]}"
-    - name: Clean up what a broken run left
+    - name: Clean up after an aborted run
       if: always()
       shell: bash
       env:
         PROGRAM: ${{ steps.fetched.outputs.program || steps.built.outputs.program }}
       run: |
         if [ -x "$PROGRAM" ]; then GAUNTLET_STATE_DIR="$RUNNER_TEMP/gauntlet" "$PROGRAM" clean; fi
-    - name: Keep the run's folder
+    - name: Upload the run's folder
       if: always()
       uses: actions/upload-artifact@v4
       with:
