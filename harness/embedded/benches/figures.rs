@@ -219,9 +219,14 @@ async fn start_pods(client: &Client, name: &str, numbers: std::ops::Range<u32>) 
         if pod["spec"]["nodeName"].is_null() {
             continue;
         }
+        // The phase is also `Running` while a container that cannot start is tried again.
+        let container = &pod["status"]["containerStatuses"][0];
+        if !container["lastState"]["terminated"].is_null() {
+            return Err(format!("{} does not start: {}", pod["metadata"]["name"], container["lastState"]).into());
+        }
         if pod["status"]["podIP"].is_null() {
             reached[1] = now;
-        } else if pod["status"]["phase"] != "Running" {
+        } else if container["state"]["running"].is_null() {
             reached[2] = now;
         } else if running.insert(pod["metadata"]["name"].to_string()) {
             reached[3] = now;

@@ -7,6 +7,8 @@ use std::fs;
 use std::io;
 use std::process::ExitCode;
 
+use nix::errno::Errno;
+use nix::libc;
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
 use tokio::signal::unix::{SignalKind, signal};
@@ -36,7 +38,7 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
-/// Leaves the host's mounts, and shows `/proc` as the PID namespace is. Returns this process's id on the host.
+/// Leaves the host's mounts and the user's keyring, and shows `/proc` as the PID namespace is. Returns this process's id on the host.
 fn isolate() -> Result<i32> {
     let own = fs::read_link("/proc/self").doing(|| "read /proc/self")?;
     let pid = own.to_string_lossy().parse().doing(|| "read /proc/self")?;
@@ -46,7 +48,21 @@ fn isolate() -> Result<i32> {
     mount(none, "/", none, MsFlags::MS_SLAVE | MsFlags::MS_REC, none).doing(|| "detach from the host's mounts")?;
     let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
     mount(Some("proc"), "/proc", Some("proc"), flags, none).doing(|| "mount /proc")?;
+    leave_session_keyring().doing(|| "create a session keyring")?;
     Ok(pid)
+}
+
+/// Replaces the user's session keyring, which containers would inherit, by an empty one.
+#[allow(unsafe_code)]
+fn leave_session_keyring() -> nix::Result<()> {
+    let anonymous = std::ptr::null::<libc::c_char>();
+    // SAFETY: this operation takes the name of a keyring or a null pointer, and writes to no memory.
+    let joined = unsafe { libc::syscall(libc::SYS_keyctl, libc::KEYCTL_JOIN_SESSION_KEYRING, anonymous) };
+    match Errno::result(joined) {
+        // The kernel has no keyrings, or a seccomp filter denies them to this process and so to its containers.
+        Ok(_) | Err(Errno::ENOSYS | Errno::EPERM) => Ok(()),
+        Err(errno) => Err(errno),
+    }
 }
 
 fn serve(host_pid: i32) -> Result<()> {

@@ -164,6 +164,9 @@ impl Runc {
         let (pid_file, log) = (bundle.join("pid"), bundle.join("runtime.log"));
         let mut command = self.command();
         command.arg("--log").arg(&log).args(["run", "--detach", "--bundle"]).arg(bundle);
+        // A session keyring for each container would count against the kernel's quota of 200 keys for each user
+        // (`kernel.keys.maxkeys`), which all clusters of a machine share. Containers inherit the one of this process.
+        command.arg("--no-new-keyring");
         command.arg("--pid-file").arg(&pid_file).arg(&config.id);
         command.stdin(Stdio::null()).stdout(Stdio::from(out_write)).stderr(Stdio::from(err_write));
         let Interaction { stdin: wants_input, tty, .. } = config.interaction;

@@ -46,6 +46,7 @@ fn main() -> ExitCode {
         postgresql_creates_its_database_on_first_start_as_any_user,
         a_starting_command_has_nothing_that_its_container_could_read,
         containers_of_a_pod_share_its_limit_of_processes,
+        containers_use_none_of_the_kernels_key_quota,
         privileged_containers_reach_the_host_only_with_host_access,
         a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone,
         only_what_is_synced_outlives_the_loss_of_power,
@@ -508,4 +509,17 @@ async fn privileged_containers_reach_the_host_only_with_host_access() {
         (config.capabilities, config.read_only_root) = (Capabilities::default(), false);
         assert_eq!(run(&runtime, &config).await.1, expected, "{host_access}");
     }
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn containers_use_none_of_the_kernels_key_quota() {
+    let dir = tempfile::tempdir().unwrap();
+    let runtime = runtime(dir.path());
+    let started = runtime.start(&container(dir.path(), "keyless", "exec sleep 60")).await.unwrap();
+    // A kernel without keyrings has neither this file nor a quota.
+    let keys = std::fs::read_to_string("/proc/keys").unwrap_or_default();
+    runtime.signal("keyless", nix::libc::SIGKILL).await.unwrap();
+    ended(started.exit).await;
+    runtime.remove("keyless").await.unwrap();
+    assert!(!keys.contains("_ses.keyless"), "{keys}");
 }
