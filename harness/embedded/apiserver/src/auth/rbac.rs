@@ -78,12 +78,20 @@ impl ApiServer {
     /// A role's own rules, or those of the roles that it aggregates.
     fn rules_of(&self, role: &Value) -> Vec<Value> {
         use embedded_apimachinery::selector::LabelSelector;
+        const AGGREGATED: &str = "/aggregationRule/clusterRoleSelectors";
         let mut rules = object::list_at(role, "/rules").to_vec();
-        for selector in object::list_at(role, "/aggregationRule/clusterRoleSelectors") {
-            let Some(selector) = LabelSelector::from_object(Some(selector)) else { continue };
+        let mut selectors = object::list_at(role, AGGREGATED).to_vec();
+        // Roles may aggregate each other.
+        let mut visited = std::collections::HashSet::from([object::uid(role).to_owned()]);
+        while let Some(selector) = selectors.pop() {
+            let Some(selector) = LabelSelector::from_object(Some(&selector)) else { continue };
             let (roles, _) = self.store.list(&CLUSTER_ROLES, None);
-            let selected = roles.iter().filter(|r| selector.matches_object(r) && object::uid(r) != object::uid(role));
-            rules.extend(selected.flat_map(|r| self.rules_of(r)));
+            for role in roles.iter().filter(|role| selector.matches_object(role)) {
+                if visited.insert(object::uid(role).to_owned()) {
+                    rules.extend_from_slice(object::list_at(role, "/rules"));
+                    selectors.extend_from_slice(object::list_at(role, AGGREGATED));
+                }
+            }
         }
         rules
     }
@@ -146,6 +154,20 @@ mod tests {
             is_resource: true,
             ..Attributes::default()
         }
+    }
+
+    #[test]
+    fn roles_that_aggregate_each_other_have_the_rules_of_both() {
+        use embedded_apimachinery::{Actor, Api, Store};
+        let server = ApiServer::new(std::sync::Arc::new(Store::default()), crate::Options::default());
+        let role = |name: &str| {
+            let role = json!({"metadata": {"name": name, "labels": {"cycle": "yes"}},
+                "aggregationRule": {"clusterRoleSelectors": [{"matchLabels": {"cycle": "yes"}}]},
+                "rules": [{"apiGroups": [""], "resources": [name], "verbs": ["get"]}]});
+            server.create(&Actor::system("test"), &CLUSTER_ROLES, "", role).unwrap()
+        };
+        let roles = ["pods", "secrets"].map(role);
+        assert_eq!(server.rules_of(&roles[0]).len(), 2);
     }
 
     #[test]
