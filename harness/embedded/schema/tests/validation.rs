@@ -296,6 +296,24 @@ fn most_fields_of_a_pod_are_immutable() {
 }
 
 #[test]
+fn only_the_seconds_of_a_toleration_may_change() {
+    let tolerating = |key: &str, seconds: u32| {
+        let toleration = json!({"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": seconds});
+        with(&pod(), "/spec/tolerations", json!([toleration]))
+    };
+    let problems = |new: Value| update_problems(&schema("", "v1", "Pod"), &tolerating("a", 300), &new);
+    assert_eq!(problems(tolerating("a", 10)), Vec::<String>::new());
+    assert!(problems(tolerating("b", 300))[0].starts_with("spec.tolerations: Forbidden"));
+}
+
+#[test]
+fn the_size_of_a_secret_is_that_of_its_decoded_data() {
+    let secret = |bytes: usize| json!({"metadata": {"name": "s"}, "data": {"key": "AAAA".repeat(bytes / 3)}});
+    assert_eq!(problems(&schema("", "v1", "Secret"), &secret(1_000_000)), Vec::<String>::new());
+    assert_eq!(problems(&schema("", "v1", "Secret"), &secret(1_100_000)).len(), 1);
+}
+
+#[test]
 fn metadata_of_every_object() {
     let good = json!({"metadata": {"name": "m"}});
     let found = |pointer: &str, value: Value| problems(&schema("", "v1", "ConfigMap"), &with(&good, pointer, value));

@@ -13,14 +13,14 @@ const DATA_MAX: usize = 1024 * 1024;
 pub fn config_map(found: &mut Problems, object: &Value) {
     metadata::create(found, object, names::dns_subdomain);
     keys_once(found, object);
-    data(found, object, &["data", "binaryData"]);
+    data(found, object, &["data", "binaryData"], "binaryData");
 }
 
 pub fn config_map_update(found: &mut Problems, new: &Value, old: &Value) {
     metadata::update(found, new, old);
     immutable_data(found, new, old, &["data", "binaryData"]);
     keys_once(found, new);
-    data(found, new, &["data", "binaryData"]);
+    data(found, new, &["data", "binaryData"], "binaryData");
 }
 
 fn keys_once(found: &mut Problems, map: &Value) {
@@ -42,7 +42,7 @@ pub fn secret_update(found: &mut Problems, new: &Value, old: &Value) {
 }
 
 fn secret_data(found: &mut Problems, secret: &Value) {
-    data(found, secret, &["data"]);
+    data(found, secret, &["data"], "data");
     let keys: &[&str] = match text(&secret["type"]) {
         "kubernetes.io/tls" => &["tls.crt", "tls.key"],
         "kubernetes.io/dockerconfigjson" => &[".dockerconfigjson"],
@@ -61,14 +61,14 @@ fn secret_data(found: &mut Problems, secret: &Value) {
     }
 }
 
-fn data(found: &mut Problems, object: &Value, fields: &[&str]) {
+/// Validates the keys and the total size of `fields`. Values of the field `base64` count with their decoded size.
+fn data(found: &mut Problems, object: &Value, fields: &[&str], base64: &str) {
     let mut size = 0;
     for field in fields {
         for (key, value) in entries(&object[*field]) {
             found.complaints(&format!("{field}[{key}]"), key.as_str(), names::config_key(key));
             let encoded = text(value).len();
-            size += key.len()
-                + if *field == "binaryData" || object["stringData"].is_object() { encoded * 3 / 4 } else { encoded };
+            size += key.len() + if *field == base64 { encoded * 3 / 4 } else { encoded };
         }
     }
     if size > DATA_MAX {

@@ -137,7 +137,10 @@ pub fn update(found: &mut Problems, new: &Value, old: &Value) {
             }
         }
     }
-    if items(&before["tolerations"]).iter().any(|kept| !items(&spec["tolerations"]).contains(kept)) {
+    let is_same =
+        |old: &Value, new: &Value| ["key", "operator", "value", "effect"].iter().all(|key| old[key] == new[key]);
+    let is_kept = |old: &Value| items(&spec["tolerations"]).iter().any(|new| is_same(old, new));
+    if !items(&before["tolerations"]).iter().all(is_kept) {
         let says = "existing toleration can not be modified except its tolerationSeconds";
         found.forbidden("spec.tolerations", says);
     }
