@@ -65,9 +65,11 @@ pub fn resource(container: &Value, reference: &Value, facts: &NodeFacts) -> Opti
         text => Quantity::parse(text)?,
     };
     let divisor = match object::str_at(reference, "/divisor") {
-        "" | "0" => Quantity::whole(1),
+        "" => Quantity::ZERO,
         text => Quantity::parse(text)?,
     };
+    // A divisor of zero, in whatever unit, means the default.
+    let divisor = if divisor.milli() == 0 { Quantity::whole(1) } else { divisor };
     let parts = amount.milli() / divisor.milli() + i128::from(amount.milli() % divisor.milli() != 0);
     Some(parts.to_string())
 }
@@ -102,6 +104,7 @@ mod tests {
         let container = json!({"resources": {"limits": {"cpu": "250m", "memory": "16Mi"}}});
         for (name, divisor, expected) in [
             ("limits.cpu", "", "1"),
+            ("limits.cpu", "0m", "1"),
             ("limits.cpu", "1m", "250"),
             ("limits.memory", "1Mi", "16"),
             ("requests.cpu", "1m", "250"),
