@@ -121,7 +121,8 @@ data:
         names=$(nats stream ls --names) || { sleep 1; continue; }
         if echo "$names" | grep -qx "$stream"; then nats stream rm "$stream" --force; fi
         if nats stream restore "/backup/nats-$BACKUP/$folder"; then continue 2; fi
-        sleep 2
+        # The server gives a failed restore up after 5 s, and then deletes the stream of that name, even a restored one.
+        sleep 7
       done
       echo "stream $stream could not be restored" >&2
       exit 1
