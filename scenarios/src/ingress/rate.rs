@@ -64,7 +64,7 @@ pub fn load<'a>(asked: impl Iterator<Item = (&'a str, u32)>, host: &str) -> Opti
 
 /// The paths of an Ingress share one count.
 fn name(route: &Route, limit: Limit) -> String {
-    format!("{}-{}", route.ingress, limit.rate)
+    format!("{}.{}-{}", route.namespace, route.ingress, limit.rate)
 }
 
 /// The `limit_req_zone` directive, for the `http` block.
@@ -194,9 +194,12 @@ mod tests {
     fn the_paths_of_an_ingress_share_one_count() {
         let annotations = json!({"nginx.ingress.kubernetes.io/limit-rps": "50"});
         let paths = json!([path("/", "Prefix", "web"), path("/api", "Exact", "web")]);
-        let text = configuration(&routes(&shop(&annotations, &paths)));
-        assert_eq!(text.matches("limit_req_zone $binary_remote_addr zone=shop-50:1m rate=50r/s;").count(), 1);
-        assert_eq!(text.matches("limit_req zone=shop-50 burst=250 nodelay;").count(), 2);
+        let mut routes = routes(&shop(&annotations, &paths));
+        let (text, zone) = (configuration(&routes), format!("{}.shop-50", routes[0].namespace));
+        assert_eq!(text.matches(&format!("limit_req_zone $binary_remote_addr zone={zone}:1m rate=50r/s;")).count(), 1);
+        assert_eq!(text.matches(&format!("limit_req zone={zone} burst=250 nodelay;")).count(), 2);
+        routes[1].namespace = "other".into();
+        assert_eq!(configuration(&routes).matches("limit_req_zone").count(), 2, "the same name in another namespace");
     }
 
     #[test]

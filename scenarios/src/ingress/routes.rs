@@ -76,18 +76,18 @@ impl Scenario for IngressRoutes {
         credentials::deny_without(ctx, &mut routes).await;
         affinity::find_pods(&mut routes, ctx.deployed_objects(), &ctx.view().snapshot().pods);
         let began = Instant::now();
-        let ingresses: BTreeSet<&str> = routes.iter().map(|route| route.ingress.as_str()).collect();
+        let ingresses: BTreeSet<(&str, &str)> = routes.iter().map(Route::owner).collect();
         let proxy = match Proxy::start(ctx, configuration(&routes)).await? {
             Ok(proxy) => proxy,
             Err(complaint) => {
-                for ingress in ingresses {
+                for (_, ingress) in ingresses {
                     ctx.record(check(ctx, ingress, names::ROUTES_ANSWER).broken(Finding::message(&complaint)));
                 }
                 return Ok(());
             }
         };
-        for ingress in ingresses {
-            let own: Vec<&Route> = routes.iter().filter(|route| route.ingress == ingress).collect();
+        for (namespace, ingress) in ingresses {
+            let own: Vec<&Route> = routes.iter().filter(|route| route.owner() == (namespace, ingress)).collect();
             let mistakes: BTreeMap<String, MistakeKind> =
                 own.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
             let last_seen = silent(ctx, &proxy, &own).await;

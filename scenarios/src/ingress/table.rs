@@ -116,6 +116,11 @@ fn address(manifests: &Manifests<'_>, namespace: &str, backend: &Value) -> Optio
 }
 
 impl Route {
+    /// The namespace and name of its Ingress.
+    pub fn owner(&self) -> (&str, &str) {
+        (&self.namespace, &self.ingress)
+    }
+
     /// A URL that matches the route. For a regular expression, the part before the first metacharacter.
     pub fn url(&self) -> String {
         let host = self.host.as_deref().unwrap_or("any.example").replacen("*.", "any.", 1);
