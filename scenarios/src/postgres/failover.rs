@@ -188,17 +188,21 @@ async fn await_primary(ctx: &ScenarioContext, members: &Members<'_>, terms: &Ter
 /// primary only by luck.
 async fn check_confirmations(ctx: &ScenarioContext, members: &Members<'_>, terms: &Terms<'_>, primary: &str) {
     let look = async || match members.state(primary).await {
-        Ok(state) if state.is_confirmed() => Ok(()),
+        Ok(state) if state.is_confirmed() => Ok(state),
         Ok(_) => Err("commits do not wait for a synchronous replica".to_owned()),
         Err(why) => Err(why),
     };
-    if let Err(late) = ctx.poll_until("a replica to confirm commits", IN_SYNC_WITHIN, look).await {
-        ctx.note(late.to_string());
-    }
+    let state = match ctx.poll_until("a replica to confirm commits", IN_SYNC_WITHIN, look).await {
+        Ok(state) => Ok(state),
+        Err(late) => {
+            ctx.note(late.to_string());
+            members.state(primary).await
+        }
+    };
     let subject = Subject::store(&terms.store.name.value);
     let check = ctx.check(names::COMMITS_CONFIRMED, terms.promise).about(subject).when(Situation::NoFault);
     let finding = |state: &State| Finding::Confirmations { replicas: state.confirming, are_awaited: state.waits };
-    ctx.record(match members.state(primary).await {
+    ctx.record(match state {
         Ok(state) if state.is_confirmed() => check.held(finding(&state)),
         Ok(state) => check.broken(finding(&state)),
         Err(why) => check.unknown(Finding::message(why)),

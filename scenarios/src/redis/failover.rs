@@ -72,7 +72,7 @@ impl Scenario for Failover {
             let successor = await_successor(ctx, &members, &victim, budget).await;
             // Wait until clients of every shard are served again or the budget has expired.
             fleet.await_service(AT_WORK, budget).await?;
-            let views = members.views(Some(&victim.pod)).await;
+            let views = settled_views(ctx, &members, &victim).await;
             check_takeover(ctx, &check, successor, &views, began_us / 1000 + millis(budget));
             Ok(())
         });
@@ -97,6 +97,9 @@ impl Scenario for Failover {
     }
 }
 
+/// How long a node's view of the cluster may lag behind. A promoted replica broadcasts its new role at once.
+const GOSSIP_DELAY: Duration = Duration::from_secs(1);
+
 fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
@@ -117,13 +120,25 @@ impl Victim {
 
 async fn choose(ctx: &ScenarioContext, members: &Members<'_>) -> Result<Victim, Error> {
     let views = members.views(None).await;
-    let view = views.into_iter().next().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))?;
+    let view = topology::prevailing(&views).ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))?;
     let mut primaries: Vec<Node> = view.primaries().cloned().collect();
     primaries.sort_by(|a, b| a.slots.cmp(&b.slots));
     let name = |node: &Node| members.pod_of(node).unwrap_or_else(|| node.address.clone());
     let node = ctx.choose("victim", &primaries, name).ok_or_else(|| Error::harness("no primary serves slots"))?;
     let pod = members.pod_of(node).ok_or_else(|| Error::harness(format!("no pod has the address {}", node.address)))?;
     Ok(Victim { pod, node: node.clone() })
+}
+
+/// The topology as each surviving node sees it. If most of them lack a slot, they are queried again before that counts.
+async fn settled_views(ctx: &ScenarioContext, members: &Members<'_>, victim: &Victim) -> Vec<Topology> {
+    let look = async || {
+        let views = members.views(Some(&victim.pod)).await;
+        if topology::all_served(&views) { Ok(views) } else { Err("most nodes see slots without a primary") }
+    };
+    match ctx.poll_until("all slots to be served", GOSSIP_DELAY, look).await {
+        Ok(views) => views,
+        Err(_) => members.views(Some(&victim.pod)).await,
+    }
 }
 
 /// The victim's successor as a majority of the other nodes see it. Waits beyond the budget to detect a late takeover.

@@ -2,7 +2,7 @@
 //! state, even if its pods are ready.
 
 use super::live::Members;
-use super::topology::{Node, Topology};
+use super::topology::{self, Node, Topology};
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::{Error, Finding, Situation, Subject, names};
@@ -66,7 +66,7 @@ impl fmt::Display for Problem {
 
 async fn look(members: &Members<'_>, per_primary: u32) -> Result<(), Problem> {
     let views = members.views(None).await;
-    let view = views.first().ok_or(Problem::Hidden(NotObserved::NoMemberAnswered))?;
+    let view = topology::prevailing(&views).ok_or(Problem::Hidden(NotObserved::NoMemberAnswered))?;
     for pod in replicas(view, |node| members.pod_of(node))? {
         if let Some(why) = members.not_in_sync(&pod).await {
             return Err(Problem::Behind(why));

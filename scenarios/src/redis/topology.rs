@@ -114,6 +114,19 @@ pub fn all_served(views: &[Topology]) -> bool {
     views.iter().filter(|view| view.serves_all()).count() * 2 > views.len()
 }
 
+/// The view that most nodes share, by the roles, slots and health of the nodes in it. A single node may lag behind.
+pub fn prevailing(views: &[Topology]) -> Option<&Topology> {
+    let is_in = |node: &Node, view: &Topology| {
+        view.node(&node.id).is_some_and(|other| {
+            (&other.primary, &other.slots, other.is_failing) == (&node.primary, &node.slots, node.is_failing)
+        })
+    };
+    let agree = |one: &Topology, other: &Topology| {
+        one.nodes.len() == other.nodes.len() && one.nodes.iter().all(|node| is_in(node, other))
+    };
+    views.iter().min_by_key(|view| views.iter().filter(|other| !agree(view, other)).count())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -128,6 +141,14 @@ mod tests {
 
     fn view(lines: &[&str]) -> Topology {
         Topology::parse(&lines.concat()).unwrap()
+    }
+
+    #[test]
+    fn the_view_of_a_node_that_lags_behind_is_outvoted() {
+        let views = [view(&[A, B, C, D]), view(&[A, B_LOST, C, D_PROMOTED]), view(&[D_PROMOTED, C, B_LOST, A])];
+        assert_eq!(prevailing(&views), Some(&views[1]));
+        assert_eq!(prevailing(&views[..1]), Some(&views[0]));
+        assert_eq!(prevailing(&[]), None);
     }
 
     #[test]

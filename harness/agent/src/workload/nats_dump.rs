@@ -1,6 +1,7 @@
 //! Reads back every message of a stream, from its leader.
 
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -83,7 +84,13 @@ async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, time
     let state = &stream.cached_info().state;
     // An empty stream has a last sequence below its first.
     let sequences = stream::iter(state.first_sequence..=state.last_sequence);
-    let mut messages = sequences.map(|at| repeated(timeout, move || read(stream, at))).buffered(CONCURRENCY);
+    let gaps = &Gaps::new(state.first_sequence, state.last_sequence, state.messages);
+    let read_or_retry = move |at: u64| async move {
+        let message = read(stream, at).await?;
+        ensure!(message.is_some() || gaps.is_confirmed(Instant::now()), "message {at} was not found");
+        Ok(message)
+    };
+    let mut messages = sequences.map(|at| repeated(timeout, move || read_or_retry(at))).buffered(CONCURRENCY);
     let clients = clients(recorder)?;
     let is_foreign = |msg_id: &str| msg_id.split_once(':').is_some_and(|(client, _)| !clients.contains(client));
     let mut count = 0;
@@ -96,6 +103,26 @@ async fn read_all(workload: &NatsWorkload, name: &str, recorder: &Recorder, time
         }
     }
     Ok(count)
+}
+
+/// Decides whether "no message found" is final. A server that has just restarted may answer from its old state.
+struct Gaps {
+    /// The stream's own state has fewer messages than sequences.
+    is_reported: bool,
+    first_seen: OnceLock<Instant>,
+}
+
+impl Gaps {
+    fn new(first_sequence: u64, last_sequence: u64, messages: u64) -> Self {
+        let sequences = (last_sequence + 1).saturating_sub(first_sequence);
+        Self { is_reported: messages < sequences, first_seen: OnceLock::new() }
+    }
+
+    /// Whether a message that was not found at `now` counts as missing: the stream reports gaps, or the first gap was seen
+    /// longer ago than a stale response lasts.
+    fn is_confirmed(&self, now: Instant) -> bool {
+        self.is_reported || now >= *self.first_seen.get_or_init(|| now) + STALE_ANSWERS
+    }
 }
 
 /// The clients whose messages the history covers. Messages from other clients, or from an earlier instance whose
@@ -125,6 +152,16 @@ async fn read(stream: &Stream, sequence: u64) -> Result<Option<(u64, String)>> {
 mod tests {
     use super::*;
     use std::cell::Cell;
+
+    #[test]
+    fn a_missing_message_is_requested_again_unless_the_stream_reports_gaps() {
+        let now = Instant::now();
+        assert!(Gaps::new(1, 10, 9).is_confirmed(now));
+        let complete = Gaps::new(1, 10, 10);
+        assert!(!complete.is_confirmed(now));
+        assert!(!complete.is_confirmed(now + STALE_ANSWERS / 2));
+        assert!(complete.is_confirmed(now + STALE_ANSWERS));
+    }
 
     #[tokio::test]
     async fn a_request_is_repeated_until_it_is_answered_or_its_time_is_over() {
