@@ -102,12 +102,16 @@ async fn serve(args: ServeArgs) -> Result<()> {
     let mut look = tokio::time::interval(SCAN_INTERVAL);
     look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     tracing::info!(lease = args.lease_seconds, "serving");
-    loop {
+    let served = loop {
         tokio::select! {
-            () = shutdown.cancelled() => break,
+            () = shutdown.cancelled() => break Ok(()),
             _ = look.tick() => node.look(),
             accepted = listener.accept() => {
-                let (stream, _) = accepted.context("cannot accept connections")?;
+                let stream = match accepted {
+                    Ok((stream, _)) => stream,
+                    // Faults must not outlive the agent.
+                    Err(error) => break Err(error).context("cannot accept connections"),
+                };
                 let node = node.clone();
                 tokio::spawn(async move {
                     if let Err(error) = node.answer(stream).await {
@@ -116,10 +120,10 @@ async fn serve(args: ServeArgs) -> Result<()> {
                 });
             }
         }
-    }
+    };
     node.heal_all("terminated");
     let _ = std::fs::remove_file(&args.socket);
-    Ok(())
+    served
 }
 
 /// The faults in effect on this node, and the lease.
