@@ -6,7 +6,9 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::access::{RUN_LABEL, error_message};
 use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::probe::{self, Target};
+use gauntlet_cluster::progress::Logged;
 use gauntlet_core::matrix::Seen;
 use gauntlet_core::matrix::judge::Enforcement;
 use gauntlet_core::{Error, Observed, Proof};
@@ -15,7 +17,7 @@ use kube::Api;
 use kube::api::PostParams;
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -62,26 +64,27 @@ impl Canary {
     /// Probes until the results consistently match the presence or absence of a policy. Also returns all attempts.
     async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Try>) {
         let wanted = if has_policy { is_denied } else { is_open };
-        let deadline = Instant::now() + FOLLOWS_WITHIN;
-        let mut tries = Vec::new();
-        loop {
+        let tries = Mutex::new(Vec::new());
+        let probe = async || {
             let began = Instant::now();
-            match self.ask(fault_context).await {
-                Ok(seen) => tries.push(Try { began, seen }),
-                Err(error) => return (Proof::Missing(error.message), tries),
+            let seen = match self.ask(fault_context).await {
+                Ok(seen) => seen,
+                Err(error) => return Ok(Proof::Missing(error.message)),
+            };
+            let mut tries = tries.lock().unwrap_or_else(PoisonError::into_inner);
+            tries.push(Try { began, seen });
+            let seen: Vec<Seen> = tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect();
+            if agreed(&tries, wanted).is_none() {
+                return Err(seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", "));
             }
             let (pod, target) = (self.pod.clone(), self.target.to_string());
-            let seen: Vec<Seen> = tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect();
-            if agreed(&tries, wanted).is_some() {
-                return (Proof::Shown(Observed::Canary { pod, target, seen, has_policy }), tries);
-            }
-            if Instant::now() >= deadline {
-                let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
-                let seen = seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", ");
-                return (Proof::Missing(format!("{pod} → {target} {policy}; last seen: {seen}")), tries);
-            }
-            tokio::time::sleep(PROBE_INTERVAL).await;
-        }
+            Ok(Proof::Shown(Observed::Canary { pod, target, seen, has_policy }))
+        };
+        let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
+        let path = format!("{} → {} {policy}", self.pod, self.target);
+        let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
+        let proof = polled.unwrap_or_else(|late| Proof::Missing(format!("{path}; last seen: {}", late.last_seen)));
+        (proof, tries.into_inner().unwrap_or_else(PoisonError::into_inner))
     }
 }
 

@@ -3,11 +3,12 @@
 use crate::fault::FaultContext;
 use crate::paths::{Path, address};
 use futures::future::join_all;
+use gauntlet_cluster::poll::{Pace, poll_with};
+use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::Dialled;
 use gauntlet_core::Error;
 use std::net::SocketAddr;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// Longer than the first retransmission of a lost packet, so a reachable target responds within this time.
 pub const SILENT_FOR: Duration = Duration::from_millis(1500);
@@ -62,20 +63,19 @@ pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), 
 /// # Errors
 /// A path got no response in time; the error names it and the reason.
 pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within: Duration) -> Result<(), String> {
-    let until = Instant::now() + within;
-    let mut waiting = paths;
-    loop {
-        let seen = dial_all(fault_context, &waiting, ANSWERS_WITHIN).await;
+    let unanswered = tokio::sync::Mutex::new(paths);
+    let dial_again = async || {
+        let mut unanswered = unanswered.lock().await;
+        let seen = dial_all(fault_context, &unanswered, ANSWERS_WITHIN).await;
         let (left, why): (Vec<Path>, Vec<Result<Dialled, Error>>) =
-            waiting.into_iter().zip(seen).filter(|(_, seen)| !is_answer(seen)).unzip();
-        let Some((path, why)) = left.first().zip(why.first()) else { return Ok(()) };
-        if Instant::now() >= until {
-            let why = why.as_ref().map_or_else(|error| error.message.clone(), |_| "no response".to_owned());
-            return Err(format!("{path} is not answered again: {why}"));
-        }
-        waiting = left;
-        tokio::time::sleep(POLL).await;
-    }
+            unanswered.drain(..).zip(seen).filter(|(_, seen)| !is_answer(seen)).unzip();
+        *unanswered = left;
+        let Some((path, why)) = unanswered.first().zip(why.first()) else { return Ok(()) };
+        let why = why.as_ref().map_or_else(|error| error.message.clone(), |_| "no response".to_owned());
+        Err(format!("{path} is not answered again: {why}"))
+    };
+    let polled = poll_with(Pace::Every(POLL), &Logged, "connections to succeed again", within, dial_again).await;
+    polled.map_err(|late| late.last_seen)
 }
 
 fn is_answer(seen: &Result<Dialled, Error>) -> bool {

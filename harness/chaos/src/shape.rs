@@ -10,6 +10,8 @@ use crate::fault::{Fault, FaultContext};
 use crate::outage::from_others;
 use crate::paths::{Path, connections, paths};
 use async_trait::async_trait;
+use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::duration::micros;
 use gauntlet_core::{Capability, Error, Observed, Proof};
@@ -90,11 +92,15 @@ impl ShapeNode {
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         let Some(soon) = self.soon() else { return Ok(Observed::Answered { connections, within_us: None }) };
-        while dialling::answered_within(fault_context, self.paths.clone(), soon).await.len() < self.paths.len() {
-            if Instant::now() >= until {
-                return Err(format!("some connections still take longer than {} ms", soon.as_millis()));
+        let are_fast = async || {
+            let fast = dialling::answered_within(fault_context, self.paths.clone(), soon).await;
+            match fast.len() == self.paths.len() {
+                true => Ok(()),
+                false => Err(format!("some connections still take longer than {} ms", soon.as_millis())),
             }
-        }
+        };
+        let left = until.saturating_duration_since(Instant::now());
+        poll_until(&Logged, "the delay to end", left, are_fast).await.map_err(|late| late.last_seen)?;
         Ok(Observed::Answered { connections, within_us: Some(micros(soon)) })
     }
 }

@@ -36,9 +36,48 @@ impl<E> Display for TimedOut<E> {
 
 /// Polls until `look` succeeds, at least once. Its error is reported as progress whenever it changes.
 ///
+/// ```
+/// use gauntlet_cluster::{poll::poll_until, progress::Quiet};
+/// use std::time::Duration;
+///
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() {
+/// let leader = async || Err::<String, _>("no leader yet");
+/// let late = poll_until(&Quiet, "an election", Duration::ZERO, leader).await.unwrap_err();
+/// assert_eq!(late.to_string(), "waited 0ms for an election; last seen: no leader yet");
+/// # }
+/// ```
+///
 /// # Errors
 /// The last observed state when `within` elapsed.
 pub async fn poll_until<T, E, F>(
+    progress: &dyn Progress,
+    what: &str,
+    within: Duration,
+    look: impl FnMut() -> F + Send,
+) -> Result<T, TimedOut<E>>
+where
+    E: Display + Send,
+    F: Future<Output = Result<T, E>> + Send,
+{
+    poll_with(Pace::BackOff, progress, what, within, look).await
+}
+
+/// How long to pause between two polls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pace {
+    /// From half a second to three seconds: the slower a poll, the longer the pause.
+    BackOff,
+    /// A fixed pause, for cheap polls whose time of success is measured.
+    Every(Duration),
+}
+
+/// [`poll_until`] at the given pace.
+///
+/// # Errors
+/// The last observed state when `within` elapsed.
+pub async fn poll_with<T, E, F>(
+    pace: Pace,
     progress: &dyn Progress,
     what: &str,
     within: Duration,
@@ -59,7 +98,11 @@ where
         if Instant::now() >= waiting.until() {
             return Err(TimedOut { after: within, last_seen, message: waiting.gave_up() });
         }
-        sleep(pause(began.elapsed(), waiting.until().saturating_duration_since(Instant::now()))).await;
+        sleep(match pace {
+            Pace::BackOff => pause(began.elapsed(), waiting.until().saturating_duration_since(Instant::now())),
+            Pace::Every(interval) => interval,
+        })
+        .await;
     }
 }
 
