@@ -99,7 +99,6 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         ctx.note(format!("acknowledged before the backup: {}", dataset.summary(&before)));
         let Taken { succeeded, time, control } = self.take(fleet, &before).await?;
         let Some((backup, before)) = self.prepare_recovery_target(before).await? else { return Ok(false) };
-        ctx.phase(Phase::Inject);
         let lost = match self.loss {
             Loss::Deletion => {
                 let store = self.target.store.name.value.clone();
@@ -110,7 +109,6 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         if !lost {
             return Ok(false);
         }
-        ctx.phase(Phase::Recovery);
         self.restore(backup.as_ref(), time.as_deref(), succeeded, &before).await
     }
 
@@ -190,11 +188,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
 
     /// Injects the data loss and heals it at once, leaving an empty store. Returns whether it took effect.
     async fn lose<F: Fault>(&self, fault: F, control: Control) -> Result<bool, Error> {
-        let fault = self.ctx.inject(fault, control).await?;
-        let took_effect = fault.took_effect();
-        self.ctx.phase(Phase::Heal);
-        self.ctx.heal(fault).await?;
-        Ok(took_effect)
+        Ok(self.ctx.with_fault(fault, &control, async { Ok(()) }).await?.is_some())
     }
 
     /// Restores as documented, and compares. Returns whether everything was restored.

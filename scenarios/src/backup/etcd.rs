@@ -127,11 +127,9 @@ async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>) -> Result<()
     let mut tried = Vec::new();
     for damage in Damage::ALL {
         let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);
-        let fault = ctx.inject(fault, control.clone()).await?;
-        if fault.took_effect() {
-            tried.push((damage, restore::restore(ctx, target, time, &damage.to_string()).await?));
-        }
-        ctx.heal(fault).await?;
+        let name = damage.to_string();
+        let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
+        tried.extend(restored.map(|observed| (damage, observed.seen)));
     }
     let check = target.check(ctx, names::INTACT_BACKUP_RESTORES);
     let intact = restore::restore(ctx, target, time, "intact").await?;

@@ -36,14 +36,8 @@ impl DatabaseTrial<'_> {
         ctx.phase(Phase::Control);
         let control = self.control().await?;
         let Some((bytes, before)) = self.back_up().await? else { return Ok(()) };
-        ctx.phase(Phase::Inject);
         let fault = Wipe { store: self.store.name.value.clone(), dataset: &self.dataset };
-        let fault = ctx.inject(fault, control).await?;
-        let is_gone = fault.took_effect();
-        ctx.phase(Phase::Heal);
-        ctx.heal(fault).await?;
-        if is_gone {
-            ctx.phase(Phase::Recovery);
+        if ctx.with_fault(fault, &control, async { Ok(()) }).await?.is_some() {
             self.restore(bytes, &before).await?;
         }
         Ok(())
