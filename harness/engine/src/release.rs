@@ -7,7 +7,7 @@ use crate::startup::{NotUp, Start};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::images::listens_on;
-use gauntlet_cluster::render::{self, Renderer};
+use gauntlet_cluster::render::Renderer;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::{Provider, prerequisites, tokens};
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
@@ -118,8 +118,9 @@ impl ScenarioContext {
         if release.system.known_deployment()?.overlay.path.value == path {
             return Ok(release.objects.clone());
         }
-        let rendered = render::render(&release.system.folder.join(path), None).await?;
-        Ok(as_released(adapted(self.provider.as_ref(), rendered.objects, &release.system), &release.objects))
+        let objects = release.system.render_steps().await?.get(path).cloned();
+        let objects = objects.ok_or_else(|| Error::harness(format!("no migration step applies {path}")))?;
+        Ok(as_released(adapted(self.provider.as_ref(), objects, &release.system), &release.objects))
     }
 
     /// The folder of the contract, to which paths in it and in commands of the document are relative.

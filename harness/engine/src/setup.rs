@@ -15,12 +15,13 @@ use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites, render};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::{self, Accepted};
+use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{CheckResult, Contract, Error, Observations};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -49,6 +50,7 @@ pub struct System {
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
     pub is_previous_implied: bool,
     rendered: Arc<OnceCell<Rendered>>,
+    rendered_steps: Arc<OnceCell<BTreeMap<String, Vec<Value>>>>,
 }
 
 impl System {
@@ -69,6 +71,7 @@ impl System {
             previous: None,
             is_previous_implied: false,
             rendered,
+            rendered_steps: Arc::default(),
         }
     }
 
@@ -89,8 +92,8 @@ impl System {
     /// Another overlay of the same contract.
     #[must_use]
     pub fn at_overlay(&self, overlay: &str) -> Self {
-        let rendered = Arc::default();
-        Self { overlay: overlay.to_owned(), mutant: None, previous: None, rendered, ..self.clone() }
+        let (rendered, rendered_steps) = (Arc::default(), Arc::default());
+        Self { overlay: overlay.to_owned(), mutant: None, previous: None, rendered, rendered_steps, ..self.clone() }
     }
 
     /// Accepts the contract's accepted failures that are valid on `today`, plus the `given` ones.
@@ -179,6 +182,31 @@ impl System {
     pub async fn render(&self) -> Result<&Rendered, Error> {
         let rendered = self.rendered.get_or_try_init(|| self.render_now()).await?;
         all_named(&rendered.objects).map(|()| rendered)
+    }
+
+    /// The paths, relative to the contract, that migration steps apply besides the overlay itself.
+    pub fn step_paths(&self) -> BTreeSet<&str> {
+        let Some(deployment) = self.deployment() else { return BTreeSet::new() };
+        let paths = deployment.migrations().flat_map(|migration| &migration.steps).filter_map(|step| match step {
+            RestoreStep::ApplyOverlay { path } => Some(path.as_str()),
+            _ => None,
+        });
+        paths.filter(|path| *path != deployment.overlay.path.value).collect()
+    }
+
+    /// The objects at each of [`System::step_paths`]. They are rendered once, like the overlay.
+    ///
+    /// # Errors
+    /// One of them does not render.
+    pub async fn render_steps(&self) -> Result<&BTreeMap<String, Vec<Value>>, Error> {
+        let render_all = async || {
+            let mut rendered = BTreeMap::new();
+            for path in self.step_paths() {
+                rendered.insert(path.to_owned(), render::render(&self.folder.join(path), None).await?.objects);
+            }
+            Ok(rendered)
+        };
+        self.rendered_steps.get_or_try_init(render_all).await
     }
 
     async fn render_now(&self) -> Result<Rendered, Error> {

@@ -12,7 +12,6 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::render::Rendered;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::Accepted;
-use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::apart;
@@ -45,13 +44,10 @@ pub async fn with_migration(mut system: System, no_install: bool) -> Result<Syst
     let migration = system.deployment().and_then(|deployment| deployment.migrations().next());
     let Some(migration) = migration.filter(|_| system.previous.is_none()) else { return Ok(system) };
     let from = migration.from.as_str();
-    let applied = migration.steps.iter().filter_map(|step| match step {
-        RestoreStep::ApplyOverlay { path } => Some(path),
-        _ => None,
-    });
-    for path in applied.chain([&overlay(&system.contract, Some(from))?.overlay.path.value]) {
+    for path in system.step_paths().into_iter().chain([overlay(&system.contract, Some(from))?.overlay.path.as_str()]) {
         ensure_renderer(&system.folder.join(path), no_install).await?;
     }
+    system.render_steps().await?;
     let previous = system.at_overlay(from);
     previous.render().await?;
     (system.previous, system.is_previous_implied) = (Some(Arc::new(previous)), true);

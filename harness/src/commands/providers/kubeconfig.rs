@@ -5,6 +5,7 @@ use crate::cli::ClusterArgs;
 use crate::commands::consent;
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
+use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::provider::kubeconfig::{Kubeconfig, default_file};
@@ -13,8 +14,10 @@ use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
 use gauntlet_engine::retained;
+use gauntlet_engine::setup::System;
 use gauntlet_provider_embedded::default_state_dir;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Timeout for namespaces to be deleted.
@@ -41,8 +44,8 @@ pub fn from_arguments(arguments: &ClusterArgs, details: &Details<'_>) -> Result<
 impl CommandLineProvider for Kubeconfig {
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error> {
         self.check().await?;
-        let objects = &run.system.render().await?.objects;
-        consent::ask(plan(self, run, objects), run.arguments.cluster.yes)
+        let objects = all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.migrates())).await?;
+        consent::ask(plan(self, run, &objects), run.arguments.cluster.yes)
     }
 
     /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
@@ -104,4 +107,18 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
             .collect(),
         keep: arguments.keep.is_some(),
     }
+}
+
+/// Every object that the run may apply, once: those of the overlay, of the release before it, and of migration steps.
+async fn all_objects(system: &System, migrates: bool) -> Result<Vec<Value>, Error> {
+    let mut objects = system.render().await?.objects.clone();
+    if let Some(previous) = &system.previous {
+        objects.extend_from_slice(&previous.render().await?.objects);
+        if migrates {
+            objects.extend(system.render_steps().await?.values().flatten().cloned());
+        }
+    }
+    let mut names = BTreeSet::new();
+    objects.retain(|object| names.insert(name_of(object)));
+    Ok(objects)
 }
