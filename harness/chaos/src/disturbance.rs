@@ -5,14 +5,15 @@ use crate::database_migration::DatabaseMigration;
 use crate::load::Scaled;
 use crate::mistake::Changed;
 use crate::outage::Outage;
-use crate::release::{Defect, Release};
+use crate::release::Release;
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::claims::{Claim, MOUNT};
-use gauntlet_cluster::traffic::{Effect, TrafficFault};
+use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_cluster::{Cluster, jobs, nodes, volumes};
 use gauntlet_core::Error;
 use gauntlet_core::dataset::damage::Damage;
+use gauntlet_core::fault::{FaultDescription, TrafficEffect, TrafficParty};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::DeleteParams;
@@ -95,6 +96,47 @@ impl Disturbance {
         }
     }
 
+    /// What a run records about the fault for its readers.
+    pub fn description(&self) -> FaultDescription {
+        use FaultDescription as D;
+        match self.clone() {
+            Self::HoldContainer { namespace, pod, container } => D::HoldContainer { namespace, pod, container },
+            Self::NodeOutage { nodes, outage } => D::NodeOutage { nodes, outage },
+            Self::ApiOutage { pods } => D::ApiOutage { pods },
+            Self::ShapeNode { node, effect } => D::ShapeNode { node, effect: traffic_effect(effect) },
+            Self::Cordon { node } => D::Cordon { node },
+            Self::Traffic { fault, .. } => D::Traffic {
+                from: fault.from.iter().map(traffic_party).collect(),
+                to: fault.to.iter().map(traffic_party).collect(),
+                both_ways: fault.both_ways,
+                ports: fault.ports,
+                effect: traffic_effect(fault.effect),
+            },
+            Self::LoseVolumes { namespace, stateful_set, .. } => D::LoseVolumes { namespace, stateful_set },
+            Self::Wipe { store } => D::Wipe { store },
+            Self::Policy { namespace, policy } => D::Policy { namespace, policy },
+            Self::SmallVolume { namespace, job } => D::SmallVolume { namespace, job },
+            Self::CutFile { claim, path, damage } => {
+                D::CutFile { namespace: claim.namespace, claim: claim.claim, path, damage }
+            }
+            Self::RollingRestart { workloads } => D::RollingRestart { workloads },
+            Self::KillPods { pods } => D::KillPods { pods },
+            Self::FailingRelease { releases } => D::FailingRelease {
+                deployments: releases.iter().map(|release| release.deployment.clone()).collect(),
+                defect: releases.first().map(|release| release.defect).unwrap_or_default(),
+            },
+            Self::InterruptedMigration { migration } => {
+                D::InterruptedMigration { workload: migration.name().to_owned() }
+            }
+            Self::Mistake { changed: Changed { kind, namespace, name, .. } } => {
+                D::Mistake { object_kind: kind.as_str().to_owned(), namespace, name }
+            }
+            Self::Upgrade { workloads } => D::Upgrade { workloads },
+            Self::Commands { headings, .. } => D::Commands { headings },
+            Self::LoadPods { scaled, percent } => D::LoadPods { workload: scaled.name, percent },
+        }
+    }
+
     /// Heals the fault. Idempotent, and safe if the fault was never injected.
     ///
     /// # Errors
@@ -143,61 +185,51 @@ async fn remove_policy(cluster: &dyn Cluster, namespace: &str, policy: &str) -> 
     }
 }
 
+fn traffic_party(party: &Party) -> TrafficParty {
+    match party.clone() {
+        Party::Pod { namespace, name } => TrafficParty::Pod { namespace, name },
+        Party::Node(name) => TrafficParty::Node { name },
+        Party::Address(address) => TrafficParty::Address { address },
+    }
+}
+
+fn traffic_effect(effect: Effect) -> TrafficEffect {
+    match effect {
+        Effect::Cut => TrafficEffect::Cut,
+        Effect::Loss { percent } => TrafficEffect::Loss { percent },
+        Effect::Rate { kilobytes_per_second } => TrafficEffect::Rate { kilobytes_per_second },
+        Effect::Delay { ms, jitter_ms } => TrafficEffect::Delay { ms, jitter_ms },
+    }
+}
+
+/// An identifier for errors: the kind and the targets, as in `node-outage node-1, node-2`.
 impl fmt::Display for Disturbance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::HoldContainer { namespace, pod, container } => {
-                write!(f, "kill {namespace}/{pod} {container} and keep it down")
+        let targets = match self {
+            Self::HoldContainer { namespace, pod, container } => format!("{namespace}/{pod} {container}"),
+            Self::NodeOutage { nodes: names, .. }
+            | Self::ApiOutage { pods: names }
+            | Self::KillPods { pods: names }
+            | Self::RollingRestart { workloads: names }
+            | Self::Upgrade { workloads: names }
+            | Self::Commands { headings: names, .. } => names.join(", "),
+            Self::ShapeNode { node: name, .. } | Self::Cordon { node: name } | Self::Wipe { store: name } => {
+                name.clone()
             }
-            Self::NodeOutage { nodes, outage } => {
-                let verb = match outage {
-                    Outage::Stop => "stop",
-                    Outage::Freeze => "freeze",
-                    Outage::Disconnect => "disconnect",
-                };
-                write!(f, "{verb} {}", nodes.join(" and "))
+            Self::Traffic { fault, .. } => {
+                fault.from.iter().chain(&fault.to).map(Party::to_string).collect::<Vec<_>>().join(", ")
             }
-            Self::ApiOutage { pods } if pods.is_empty() => f.write_str("stop the API server"),
-            Self::ApiOutage { pods } => write!(f, "delete without notice {} and stop the API server", pods.join(", ")),
-            Self::ShapeNode { node, effect } => write!(f, "{effect} what {node} sends"),
-            Self::Cordon { node } => write!(f, "cordon {node}"),
-            Self::Traffic { fault, .. } => fault.fmt(f),
-            Self::LoseVolumes { namespace, stateful_set, .. } => {
-                write!(f, "delete the volumes of {namespace}/{stateful_set}")
-            }
-            Self::Wipe { store } => write!(f, "delete everything in {store}"),
-            Self::Policy { namespace, policy } => write!(f, "deny by policy {namespace}/{policy}"),
-            Self::SmallVolume { namespace, job } => write!(f, "let {namespace}/{job} write to a volume too small"),
-            Self::CutFile { claim, path, damage } => {
-                let place = format!("{path} on {}/{}", claim.namespace, claim.claim);
-                match damage {
-                    Damage::Half => write!(f, "cut {place} in half"),
-                    Damage::Empty => write!(f, "empty {place}"),
-                    Damage::LastByte => write!(f, "change the last byte of {place}"),
-                }
-            }
-            Self::RollingRestart { workloads } => write!(f, "restart {}", workloads.join(", ")),
-            Self::Upgrade { workloads } => write!(f, "roll out the release of {}", workloads.join(", ")),
-            Self::Commands { headings, .. } => write!(f, "run the documented commands of {}", headings.join(", ")),
-            Self::LoadPods { scaled, percent } => {
-                write!(f, "let pods of {} use {percent} % of the CPU that they ask for", scaled.name)
-            }
-            Self::Mistake { changed: Changed { kind, namespace, name, .. } } => {
-                write!(f, "give fields of {} {namespace}/{name} wrong values", kind.as_str())
-            }
-            Self::InterruptedMigration { migration } => {
-                write!(f, "kill the migration by {} when half done", migration.name())
-            }
-            Self::KillPods { pods } => write!(f, "delete without notice {}", pods.join(", ")),
+            Self::LoseVolumes { namespace, stateful_set: name, .. }
+            | Self::Policy { namespace, policy: name }
+            | Self::SmallVolume { namespace, job: name }
+            | Self::Mistake { changed: Changed { namespace, name, .. } }
+            | Self::LoadPods { scaled: Scaled { namespace, name, .. }, .. } => format!("{namespace}/{name}"),
+            Self::CutFile { claim, path, .. } => format!("{}/{} {path}", claim.namespace, claim.claim),
             Self::FailingRelease { releases } => {
-                let names: Vec<&str> = releases.iter().map(|release| release.deployment.as_str()).collect();
-                let what = match releases.first().map(|release| release.defect).unwrap_or_default() {
-                    Defect::Program => "without a program",
-                    Defect::Settings => "without its settings",
-                    Defect::Unnoticed => "that starts and is bad",
-                };
-                write!(f, "roll out a release {what} of {}", names.join(", "))
+                releases.iter().map(|release| release.deployment.as_str()).collect::<Vec<_>>().join(", ")
             }
-        }
+            Self::InterruptedMigration { migration } => migration.name().to_owned(),
+        };
+        if targets.is_empty() { f.write_str(self.kind()) } else { write!(f, "{} {targets}", self.kind()) }
     }
 }

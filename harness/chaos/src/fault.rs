@@ -60,13 +60,13 @@ pub async fn inject<F: Fault>(fault_context: &FaultContext, mut fault: F) -> Res
 fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<(u64, Proof), Error>> {
     let work = async move {
         let disturbance = fault.disturbance();
-        fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot {disturbance}")))?;
+        fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot inject `{disturbance}`")))?;
         let id = fault_context.journal.begin(fault_context.cluster.id(), &disturbance)?;
         if let Err(error) = fault.act(fault_context).await {
             if disturbance.heal(fault_context.cluster.as_ref()).await.is_ok() {
                 fault_context.journal.healed(id)?;
             }
-            return Err(error.doing(format!("cannot {disturbance}")));
+            return Err(error.doing(format!("cannot inject `{disturbance}`")));
         }
         Ok((id, fault.took_effect(fault_context).await))
     };

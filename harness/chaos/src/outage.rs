@@ -19,7 +19,6 @@ use gauntlet_core::proof::NodeContainers;
 use gauntlet_core::{Capability, Error, Observed, Proof};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -28,17 +27,7 @@ use tokio::time::Instant;
 /// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
-/// How a node goes out of service.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Outage {
-    /// Like a power cut: processes die and memory is lost. The node boots when healed.
-    Stop,
-    /// The node is paused and loses nothing. It resumes when healed.
-    Freeze,
-    /// The node keeps running but is unreachable. It loses nothing.
-    Disconnect,
-}
+pub use gauntlet_core::fault::Outage;
 
 /// An outage of one or more nodes at once.
 pub struct NodeOutage {

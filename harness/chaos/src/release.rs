@@ -38,27 +38,11 @@ const SETTINGS: &str = "gauntlet-release-without-settings";
 /// The environment variable that distinguishes releases of the same program.
 const VARIABLE: &str = "GAUNTLET_RELEASE";
 
-/// What is wrong with a release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Defect {
-    /// Its program does not exist.
-    #[default]
-    Program,
-    /// It takes a setting from a ConfigMap that does not exist.
-    Settings,
-    /// It starts; the defect shows only after its pods have taken over.
-    Unnoticed,
-}
+pub use gauntlet_core::fault::Defect;
 
-impl Defect {
-    /// All defects, the most informative first.
-    pub const ALL: [Self; 3] = [Self::Program, Self::Settings, Self::Unnoticed];
-
-    /// Timeout for a rollout or rollback of a release with this defect.
-    fn shows_within(self) -> Duration {
-        if self == Self::Unnoticed { ROLLED_OUT_WITHIN } else { SHOWS_WITHIN }
-    }
+/// Timeout for a rollout or rollback of a release with this defect.
+fn shows_within(defect: Defect) -> Duration {
+    if defect == Defect::Unnoticed { ROLLED_OUT_WITHIN } else { SHOWS_WITHIN }
 }
 
 /// What a release changes in one Deployment: its first container.
@@ -243,7 +227,7 @@ impl Fault for FailingRelease {
         };
         let is_out = |snapshot: &Snapshot| self.releases.iter().try_for_each(|release| release.is_rolled_out(snapshot));
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until(what, self.defect.shows_within(), progress, is_out).await {
+        match fault_context.view.until(what, shows_within(self.defect), progress, is_out).await {
             Ok(()) => Proof::Shown(shown),
             Err(error) => Proof::Missing(error.message),
         }
@@ -257,7 +241,7 @@ impl Fault for FailingRelease {
         let progress = fault_context.progress.as_ref();
         match fault_context
             .view
-            .until("pods of the release to be deleted", self.defect.shows_within(), progress, gone)
+            .until("pods of the release to be deleted", shows_within(self.defect), progress, gone)
             .await
         {
             Ok(()) => Proof::Shown(Observed::ReleaseGone),

@@ -7,6 +7,7 @@ use crate::check::{CheckResult, Metric};
 use crate::contract::accepted::Accepted;
 use crate::digest::Digest;
 use crate::expectation;
+use crate::fault::FaultDescription;
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;
@@ -305,8 +306,8 @@ pub enum Event {
     FaultInjecting {
         scenario: String,
         fault: FaultId,
-        /// The fault's own description of its action and target.
-        description: String,
+        /// The fault's action and target.
+        description: FaultDescription,
     },
     FaultProven {
         scenario: String,

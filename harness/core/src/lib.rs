@@ -11,6 +11,7 @@
 //! - [`proposal`]: a contract proposed from manifests, for a person to confirm
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of checks and metrics
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
+//! - [`fault`]: what a fault does and to what, as data
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
@@ -24,6 +25,7 @@
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes
 //! - [`history`], [`checkers`]: client operations, and what they show about the store
+//! - [`item`]: the keys, messages and jobs that results refer to
 //! - [`schema1`]: conversion of records from schema version 1
 //! - [`timeline`]: what happened when, for reports
 //! - [`baseline`]: metrics of earlier runs, and whether those of a new one are worse than noise explains
@@ -51,9 +53,11 @@ pub mod duration;
 pub mod error;
 pub mod event;
 pub mod expectation;
+pub mod fault;
 pub mod finding;
 pub mod history;
 pub mod ingress;
+pub mod item;
 pub mod lint;
 pub mod manifests;
 pub mod matrix;
@@ -80,6 +84,7 @@ pub use check::{Check, CheckResult, Metric, Outcome, Situation, Subject, Unit};
 pub use contract::Contract;
 pub use error::Error;
 pub use event::{Event, Record};
+pub use fault::FaultDescription;
 pub use finding::Finding;
 pub use proof::{Observed, Proof};
 pub use redact::Redactor;

@@ -493,7 +493,7 @@ fn fault(number: usize, old: OldFault) -> FaultRecord {
         }
         control => control.into(),
     };
-    let record = FaultRecord::new(fault_id(number), old.fault, control);
+    let record = FaultRecord::new(fault_id(number), old.fault.as_str(), control);
     FaultRecord { effect: old.took_effect, healed: old.healed, ..record }
 }
 

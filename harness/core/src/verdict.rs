@@ -6,6 +6,7 @@
 
 use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
+use crate::fault::FaultDescription;
 use crate::finding::{Finding, NotObserved};
 use crate::proof::{Observed, Proof};
 use schemars::JsonSchema;
@@ -67,8 +68,8 @@ impl fmt::Display for FaultId {
 #[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
 pub struct FaultRecord {
     pub id: FaultId,
-    /// The fault's action and target: `kill cordum/cordum-redis-2 redis and keep it down`.
-    pub description: String,
+    /// The fault's action and target.
+    pub description: FaultDescription,
     /// Proof that the fault took effect.
     pub effect: Proof,
     /// Proof that the fault is healed.
@@ -79,7 +80,7 @@ pub struct FaultRecord {
 
 impl FaultRecord {
     /// A fault record without proofs yet.
-    pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
+    pub fn new(id: FaultId, description: impl Into<FaultDescription>, control: Control) -> Self {
         let (effect, healed) = (Proof::not_looked_at(), Proof::not_looked_at());
         Self { id, description: description.into(), effect, healed, control }
     }

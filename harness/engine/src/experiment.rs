@@ -80,6 +80,9 @@ impl ScenarioContext {
     /// Journals and injects a fault, for scenarios that do more than [`ScenarioContext::with_fault`] while it lasts. Its
     /// record begins with the proof of its effect; complete it with [`ScenarioContext::heal`].
     ///
+    /// Two scenarios need this: `backup.faulty` takes members down one after another without healing in between, and
+    /// `network.matrix` needs to know how its fault took effect.
+    ///
     /// # Errors
     /// The fault could not be journalled or injected.
     pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
@@ -87,11 +90,11 @@ impl ScenarioContext {
         self.is_disturbed.store(true, Ordering::Relaxed);
         let disturbance = fault.disturbance();
         self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
-        let (scenario, description) = (self.name.clone(), disturbance.to_string());
+        let (scenario, description) = (self.name.clone(), disturbance.description());
         let (index, id) = self.observe(|observations| {
             let index = observations.faults.len();
             let id = FaultId::new(disturbance.kind(), index + 1);
-            observations.faults.push(FaultRecord::new(id.clone(), &description, control));
+            observations.faults.push(FaultRecord::new(id.clone(), description.clone(), control));
             (index, id)
         });
         self.emitter.emit(Event::FaultInjecting { scenario: scenario.clone(), fault: id.clone(), description });

@@ -204,7 +204,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, folder: &Path) -> TestCase {
 
 fn fault(fault: &FaultRecord) -> String {
     let (effect, healed) = (proof(&fault.effect), proof(&fault.healed));
-    let (description, control) = (&fault.description, control(&fault.control));
+    let (description, control) = (text::fault::fault(&fault.description), control(&fault.control));
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
 }
 

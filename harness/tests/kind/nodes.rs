@@ -48,7 +48,7 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
     // A fault that cannot be healed stays in the journal, and the others are healed.
     let cleaned = machine.clean_with(&[("FAKE_FAIL", "docker unpause")]);
     assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stderr.contains("cannot heal `freeze node-2`"), "{}", cleaned.stderr);
+    assert!(cleaned.stderr.contains("cannot heal `node-outage node-2`"), "{}", cleaned.stderr);
     assert_eq!(machine.node("node-2"), "paused kind");
     let cleaned = machine.clean();
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);

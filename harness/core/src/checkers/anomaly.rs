@@ -2,6 +2,7 @@
 
 use super::TimeWindow;
 use crate::history::OperationGroup;
+use crate::item::Item;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -13,22 +14,22 @@ pub enum Anomaly {
     /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, `found` the value read
     /// instead.
     Lost {
-        what: String,
+        what: Item,
         acked_us: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        found: Option<String>,
+        found: Option<Item>,
     },
     /// Present, though no client wrote it or the system had refused it.
-    Phantom { what: String, found: String, refused: bool },
+    Phantom { what: Item, found: Item, refused: bool },
     /// Present more than once.
-    Duplicate { what: String, times: u32 },
+    Duplicate { what: Item, times: u32 },
     /// `earlier` was acknowledged before `later` began, yet is ordered after it.
-    Reordered { earlier: String, later: String },
+    Reordered { earlier: Item, later: Item },
     /// Acknowledged while no quorum existed.
-    AckedWithoutQuorum { what: String, at_us: u64 },
+    AckedWithoutQuorum { what: Item, at_us: u64 },
     /// Read at `at_us` as `found`, after the write of the version `confirmed` was acknowledged.
     StaleRead {
-        what: String,
+        what: Item,
         confirmed: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         found: Option<u64>,
@@ -37,16 +38,16 @@ pub enum Anomaly {
     /// The total of all accounts was wrong: a transfer was partly applied.
     WrongTotal { expected: i64, total: i64, at_us: u64 },
     /// In the stream, but never delivered to its consumer.
-    Undelivered { what: String },
+    Undelivered { what: Item },
     /// Redelivered at `at_us`, although the server had confirmed its acknowledgement.
-    Redelivered { what: String, at_us: u64 },
+    Redelivered { what: Item, at_us: u64 },
     /// The consumer's ack floor was `now` after everything up to `before` was confirmed.
     FloorWentBack { before: u64, now: u64, at_us: u64 },
     /// Accepted and known to the system, but not finished by the deadline.
-    NotEnded { what: String, state: String },
+    NotEnded { what: Item, state: String },
     /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
     /// interrupted.
-    RepeatedRun { what: String, at_us: u64, after_end: bool },
+    RepeatedRun { what: Item, at_us: u64, after_end: bool },
 }
 
 /// Kinds of [`Anomaly`], to count them.
@@ -144,7 +145,7 @@ pub enum Shortfall {
     /// Fewer operations of a kind were seen than are needed.
     TooFew { operations: Counted, seen: u64, needed: u64 },
     /// The final state of a store or stream was not read to its end.
-    NotReadToEnd { what: String },
+    NotReadToEnd { what: Item },
     /// `count` acknowledged writes were not read back.
     NotReadBack { count: u64 },
     /// An accepted job whose state was not queried afterwards.
@@ -236,7 +237,7 @@ mod tests {
 
     #[test]
     fn an_anomaly_outweighs_insufficiency() {
-        let anomaly = Anomaly::Duplicate { what: "message a".into(), times: 2 };
+        let anomaly = Anomaly::Duplicate { what: Item::Message { id: "a".into() }, times: 2 };
         let reason = vec![Shortfall::NotReadBack { count: 1 }];
         assert_eq!(Conclusion::of(std::slice::from_ref(&anomaly), &reason), Conclusion::Found(vec![anomaly]));
         assert_eq!(Conclusion::of(&[], &reason), Conclusion::Insufficient(reason));
@@ -251,7 +252,7 @@ mod tests {
 
     #[test]
     fn many_anomalies_are_counted_by_kind_with_the_first_as_examples() {
-        let lost = |n: u32| Anomaly::Undelivered { what: n.to_string() };
+        let lost = |sequence: u64| Anomaly::Undelivered { what: Item::MessageAt { sequence } };
         let all: Vec<Anomaly> = (0..5).map(lost).collect();
         let anomalies = Anomalies::of(&all);
         assert_eq!((anomalies.total(), anomalies.examples.as_slice()), (5, &all[..3]));

@@ -5,6 +5,7 @@
 
 use super::{Anomaly, TimeWindow};
 use crate::history::{History, JobRun, Observation};
+use crate::item::Item;
 use std::collections::BTreeMap;
 
 /// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
@@ -20,7 +21,7 @@ pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
     }
     let judged = by_job.into_iter().filter_map(|(job, runs)| {
         let (at_us, after_end) = first_rerun(runs, faults)?;
-        Some(Anomaly::RepeatedRun { what: format!("job {job}"), at_us, after_end })
+        Some(Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end })
     });
     judged.collect()
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::finding::Finding;
 use crate::history::{Dump, History, Observation, Operation, Outcome, Reply};
+use crate::item::Item;
 
 /// The result of checking the submitted jobs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -51,7 +52,7 @@ pub fn check(history: &History, needed: u64) -> Report {
     }
     report.judge_unacknowledged(&accepted, &ends);
     if !history.is_complete(&Dump::Jobs) {
-        report.insufficient.push(Shortfall::NotReadToEnd { what: "jobs".into() });
+        report.insufficient.push(Shortfall::NotReadToEnd { what: Item::JobList });
     }
     if report.accepted.acked < needed {
         let seen = report.accepted.acked;
@@ -125,26 +126,26 @@ impl Report {
         }
         self.accepted.acked = accepted.len() as u64;
         for (job, names) in handed_out.iter().filter(|(_, names)| names.len() > 1) {
-            let what = format!("id {job} given to different submissions");
+            let what = Item::SharedJobId { id: (*job).to_owned() };
             self.findings.push(Anomaly::Duplicate { what, times: names.len() as u32 });
         }
         accepted
     }
 
     fn judge(&mut self, job: &str, acked_us: u64, end: &End<'_>) {
-        let what = format!("job {job}");
+        let what = Item::Job { id: job.to_owned() };
         match end.state {
             None => {
                 self.accepted.lost += 1;
-                self.findings.push(Anomaly::Lost { what: what.clone(), acked_us, found: None });
+                self.findings.push(Anomaly::Lost { what, acked_us, found: None });
             }
             Some(state) if !end.terminal => {
-                self.findings.push(Anomaly::NotEnded { what: what.clone(), state: state.to_owned() });
+                self.findings.push(Anomaly::NotEnded { what, state: state.to_owned() });
             }
             Some(_) => self.ended += 1,
         }
         if end.ends > 1 {
-            self.findings.push(Anomaly::Duplicate { what: format!("the end of {what}"), times: end.ends });
+            self.findings.push(Anomaly::Duplicate { what: Item::JobEnd { id: job.to_owned() }, times: end.ends });
         }
     }
 
@@ -154,13 +155,14 @@ impl Report {
         let unacknowledged: Vec<_> =
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();
         if unacknowledged.len() as u64 > self.unknown {
-            let names: Vec<_> = unacknowledged.iter().map(|(job, _)| **job).collect();
-            let (what, found) = ("the list of jobs".to_owned(), names.join(", "));
+            let ids = unacknowledged.iter().map(|(job, _)| (**job).to_owned()).collect();
+            let (what, found) = (Item::JobList, Item::Jobs { ids });
             self.findings.push(Anomaly::Phantom { what, found, refused: false });
         }
         for (job, end) in unacknowledged {
             if end.ends > 1 {
-                self.findings.push(Anomaly::Duplicate { what: format!("the end of job {job}"), times: end.ends });
+                self.findings
+                    .push(Anomaly::Duplicate { what: Item::JobEnd { id: (*job).to_owned() }, times: end.ends });
             }
         }
     }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
+use crate::item::Item;
 
 /// The result of checking the publishes to one stream.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -48,7 +49,7 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
     if complete {
         report.judge_lost(&publishes, &stored);
     } else {
-        report.insufficient.push(Shortfall::NotReadToEnd { what: stream.to_owned() });
+        report.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
     }
     report.judge_stored(&publishes, &stored);
     report.judge_order(&publishes, &stored);
@@ -80,8 +81,8 @@ pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[T
     publishes.iter().filter_map(finding).collect()
 }
 
-fn message(msg_id: &str) -> String {
-    format!("message {msg_id}")
+fn message(msg_id: &str) -> Item {
+    Item::Message { id: msg_id.to_owned() }
 }
 
 fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attempt)> {
@@ -136,7 +137,7 @@ impl Report {
             // `None`: it was never published.
             let refused = refused.get(msg_id).copied();
             if refused != Some(false) {
-                let (what, found) = (format!("sequence {}", sequences[0]), message(msg_id));
+                let (what, found) = (Item::Sequence { sequence: sequences[0] }, message(msg_id));
                 self.findings.push(Anomaly::Phantom { what, found, refused: refused.is_some() });
             }
             if sequences.len() > 1 {

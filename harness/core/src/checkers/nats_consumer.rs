@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
+use crate::item::Item;
 
 /// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
 /// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
@@ -72,10 +73,6 @@ fn sequence(attempt: &Attempt) -> Option<u64> {
         Operation::NatsAck { sequence, .. } => Some(sequence),
         _ => None,
     }
-}
-
-fn message(sequence: u64) -> String {
-    format!("message {sequence}")
 }
 
 /// The confirmation times of one message's acknowledgement.
@@ -144,7 +141,7 @@ impl Report {
             if confirmed.binding_us.is_none_or(|binding_us| binding_us >= at_us) {
                 forgotten.insert(*sequence);
             } else if reported.insert(*sequence) {
-                self.redelivered.push(Anomaly::Redelivered { what: message(*sequence), at_us });
+                self.redelivered.push(Anomaly::Redelivered { what: Item::MessageAt { sequence: *sequence }, at_us });
             }
         }
         self.forgotten = forgotten.len() as u64;
@@ -179,12 +176,12 @@ impl Report {
             return;
         };
         if !history.is_complete(&Dump::Nats { stream: stream.to_owned() }) {
-            self.insufficient.push(Shortfall::NotReadToEnd { what: stream.to_owned() });
+            self.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
         }
         let given: BTreeSet<u64> = given.iter().map(|(sequence, _)| *sequence).collect();
         let stored: BTreeSet<u64> = history.observations.iter().filter_map(|seen| stored(seen, stream)).collect();
         for sequence in stored.difference(&given) {
-            self.findings.push(Anomaly::Undelivered { what: message(*sequence) });
+            self.findings.push(Anomaly::Undelivered { what: Item::MessageAt { sequence: *sequence } });
         }
         if self.findings.is_empty() && undelivered + unacknowledged > 0 {
             let consumer = consumer.to_owned();

@@ -82,7 +82,7 @@ fn message_whose_acknowledgement_is_unknown_may_come_again() {
 fn stored_message_never_received_is_undelivered() {
     for ended in [end(0, 0), end(1, 0)] {
         let report = judge(vec![ack(1, 0, Outcome::Ok)], 2, ended);
-        assert!(matches!(&report.findings[..], [Anomaly::Undelivered { what }] if what == "message 2"));
+        assert!(matches!(&report.findings[..], [Anomaly::Undelivered { what: Item::MessageAt { sequence: 2 } }]));
     }
 }
 

@@ -35,7 +35,7 @@ fn message_stored_twice_is_a_duplicate_but_read_twice_is_not() {
 fn later_publish_before_an_earlier_one_is_reordered() {
     let publishes = vec![publish("a", 0, Outcome::Ok), publish("b", 10, Outcome::Ok)];
     let report = judge(publishes, vec![stored_message(1, "b"), stored_message(2, "a")]);
-    assert!(matches!(&report.findings[..], [Anomaly::Reordered { earlier, .. }] if earlier == "message a"));
+    assert!(matches!(&report.findings[..], [Anomaly::Reordered { earlier, .. }] if *earlier == message("a")));
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn only_a_publish_wholly_within_the_span_was_without_quorum() {
         vec![publish("early", 8, Outcome::Ok), publish("in", 20, Outcome::Ok), publish("late", 28, Outcome::Ok)];
     let history = history(publishes, vec![], stream());
     let found = acked_without_quorum(&history, "S", &[TimeWindow { from_us: 10, to_us: 30 }]);
-    assert_eq!(found, vec![Anomaly::AckedWithoutQuorum { what: "message in".into(), at_us: 25 }]);
+    assert_eq!(found, vec![Anomaly::AckedWithoutQuorum { what: message("in"), at_us: 25 }]);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{Attempt, History, Operation, Reply};
+use crate::item::Item;
 
 /// The result of checking the reads.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -68,12 +69,13 @@ pub fn check(history: &History, needed: u64) -> Report {
         else {
             continue;
         };
-        let (of_it, what) = (writes.get(register.as_str()).unwrap_or(&nothing), format!("register {register}"));
+        let (of_it, what) =
+            (writes.get(register.as_str()).unwrap_or(&nothing), Item::Register { name: register.clone() });
         if let Some(version) = version
             && of_it.refused.get(version) != Some(&false)
         {
             let refused = of_it.refused.contains_key(version);
-            let phantom = Anomaly::Phantom { what: what.clone(), found: format!("version {version}"), refused };
+            let phantom = Anomaly::Phantom { what: what.clone(), found: Item::Version { version: *version }, refused };
             report.findings.push(phantom);
         }
         let Some(confirmed) = of_it.newest_before(attempt.invoked.mono_us) else { continue };
@@ -156,7 +158,8 @@ mod tests {
     #[test]
     fn stale_read_reports_both_versions() {
         let report = judge(vec![write(1, 0, Outcome::Ok), write(2, 10, Outcome::Ok), read(Some(1), 20)]);
-        let stale = Anomaly::StaleRead { what: "register r".into(), confirmed: 2, found: Some(1), at_us: 25 };
+        let stale =
+            Anomaly::StaleRead { what: Item::Register { name: "r".into() }, confirmed: 2, found: Some(1), at_us: 25 };
         assert_eq!(report.findings, [stale]);
     }
 

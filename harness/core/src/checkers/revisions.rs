@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use crate::history::{History, Observation, Operation, Reply, Stamp};
+use crate::item::Item;
 
 /// The result of checking the revisions.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -31,8 +32,8 @@ pub fn check(history: &History, needed: u64) -> Report {
     let mut wrong: BTreeMap<&str, Anomaly> = BTreeMap::new();
     let mut compare = |key, (revision, acked): (u64, Stamp), found: Option<u64>| {
         if found != Some(revision) {
-            let what = format!("key {key} of revision {revision}");
-            let found = found.map(|found| format!("revision {found}"));
+            let what = Item::KeyAtRevision { key: str::to_owned(key), revision };
+            let found = found.map(|revision| Item::Revision { revision });
             wrong.entry(key).or_insert(Anomaly::Lost { what, acked_us: acked.wall_us, found });
         }
     };

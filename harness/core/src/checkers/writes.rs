@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall, Tally};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Outcome, Reply};
+use crate::item::Item;
 
 /// The minimum number of writes for a history to count as clean.
 #[derive(Clone, Copy, Debug)]
@@ -156,8 +157,8 @@ fn unwritten_keys(history: &History, values: &HashMap<&str, Option<String>>) -> 
         .iter()
         .filter(|(key, _)| !written.contains_key(*key))
         .filter_map(|(key, value)| {
-            let found = value.clone()?;
-            Some(Anomaly::Phantom { what: format!("key {key}"), found, refused: false })
+            let found = Item::Value { value: value.clone()? };
+            Some(Anomaly::Phantom { what: Item::Key { key: (*key).to_owned() }, found, refused: false })
         })
         .collect();
     phantoms.sort();
@@ -179,7 +180,7 @@ impl Report {
     fn judge_key(&mut self, key: &str, writes: &[Write<'_>], found: Option<&str>) {
         let source = found.map(|value| (value, writes.iter().find(|write| write.value == value)));
         if let Some((value, None)) = source {
-            let (what, found) = (format!("key {key}"), value.to_owned());
+            let (what, found) = (Item::Key { key: key.to_owned() }, Item::Value { value: value.to_owned() });
             self.phantoms.push(Anomaly::Phantom { what, found, refused: false });
             return;
         }
@@ -187,7 +188,7 @@ impl Report {
         if let Some(write) = source
             && write.attempt.outcome.is_without_effect()
         {
-            let (what, found) = (format!("key {key}"), write.value.to_owned());
+            let (what, found) = (Item::Key { key: key.to_owned() }, Item::Value { value: write.value.to_owned() });
             self.phantoms.push(Anomaly::Phantom { what, found, refused: true });
         }
         for write in writes.iter().filter(|write| write.attempt.is_ok()) {
@@ -204,9 +205,9 @@ impl Report {
 
     fn lose(&mut self, key: &str, write: &Write<'_>, found: Option<&str>) {
         let finding = Anomaly::Lost {
-            what: format!("key {key} = {}", write.value),
+            what: Item::Write { key: key.to_owned(), value: write.value.to_owned() },
             acked_us: write.attempt.completed.unwrap_or_default().wall_us,
-            found: found.map(str::to_owned),
+            found: found.map(|value| Item::Value { value: value.to_owned() }),
         };
         if write.confirmed {
             self.waited.lost += 1;
@@ -222,12 +223,12 @@ impl Report {
         let mut lacks = |shortfall| self.insufficient.push(shortfall);
         let dump = dump(history);
         if !history.is_complete(&dump) {
-            let what = match dump {
+            let name = match dump {
                 Dump::Postgres => "postgres",
                 Dump::Etcd => "etcd",
                 _ => "redis",
             };
-            lacks(Shortfall::NotReadToEnd { what: what.into() });
+            lacks(Shortfall::NotReadToEnd { what: Item::Store { name: name.into() } });
         }
         if unread > 0 {
             lacks(Shortfall::NotReadBack { count: unread });

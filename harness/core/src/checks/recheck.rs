@@ -70,7 +70,7 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let was_overloaded =
-        |old: &&CheckResult| matches!(&old.finding, Finding::Overloaded { seen, .. } if **seen == new.finding);
+        |old: &&CheckResult| matches!(&old.finding, Finding::Overloaded { seen, .. } if is_same(seen, &new.finding));
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }
@@ -82,6 +82,18 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
         Some(Outcome::Accepted) => new.clone().accepted(),
         _ => new.clone(),
     }
+}
+
+/// Whether two findings say the same. Examples of losses do not count, because older runs recorded them as text.
+fn is_same(old: &Finding, new: &Finding) -> bool {
+    let without_examples = |finding: &Finding| {
+        let mut finding = finding.clone();
+        if let Finding::Losses { examples: anomalies, .. } = &mut finding {
+            anomalies.examples.clear();
+        }
+        finding
+    };
+    without_examples(old) == without_examples(new)
 }
 
 /// Whether the control's result was derived from client histories, so that a recheck may change it.

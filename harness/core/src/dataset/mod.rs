@@ -14,6 +14,7 @@ pub mod postgres;
 pub mod redis;
 
 use crate::finding::{DatasetComparison, DatasetItems};
+use crate::item::Item;
 use etcd::EtcdDump;
 use nats::NatsDump;
 use postgres::PostgresDump;
@@ -83,16 +84,24 @@ impl Compared {
 /// One item that differs between two dumps.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 pub struct Difference {
-    /// A key, a table, or `message 12`.
-    pub what: String,
+    /// A key, a relation, a stream, a message or a consumer.
+    pub what: Item,
     /// Where it was before: a shard, a stream or a schema.
     pub place: String,
     pub change: Change,
 }
 
 impl Difference {
-    fn new(place: &str, what: impl Into<String>, change: Change) -> Self {
-        Self { what: what.into(), place: place.to_owned(), change }
+    fn new(place: &str, what: Item, change: Change) -> Self {
+        Self { what, place: place.to_owned(), change }
+    }
+
+    fn of_key(place: &str, key: &str, change: Change) -> Self {
+        Self::new(place, Item::Key { key: key.to_owned() }, change)
+    }
+
+    fn of_relation(place: &str, name: &str, change: Change) -> Self {
+        Self::new(place, Item::Relation { name: name.to_owned() }, change)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Messages and consumers of streams.
 
 use super::{Change, Difference, Property};
+use crate::item::Item;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -73,19 +74,22 @@ impl Stream {
     /// The differences for a missing stream, including its messages and consumers.
     fn gone(&self, name: &str) -> Vec<Difference> {
         let empty = Self { replicas: self.replicas, subjects: self.subjects.clone(), ..Self::default() };
-        let mut differences = vec![Difference::new(name, format!("stream {name}"), Change::Gone)];
+        let mut differences = vec![Difference::new(name, Item::Stream { name: name.to_owned() }, Change::Gone)];
         differences.extend(self.differences(name, &empty));
         differences
     }
 
     fn differences(&self, name: &str, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
-        let mut differs = |what: String, change| differences.push(Difference::new(name, what, change));
+        let mut differs = |what: Item, change| differences.push(Difference::new(name, what, change));
         if self.replicas != now.replicas {
-            differs(format!("stream {name}"), Change::changed(Property::Replicas, self.replicas, now.replicas));
+            differs(
+                Item::Stream { name: name.to_owned() },
+                Change::changed(Property::Replicas, self.replicas, now.replicas),
+            );
         }
         if self.subjects != now.subjects {
-            differs(format!("stream {name}"), Change::Other { property: Property::Subjects });
+            differs(Item::Stream { name: name.to_owned() }, Change::Other { property: Property::Subjects });
         }
         for (sequence, before) in &self.messages {
             let change = match now.messages.get(sequence) {
@@ -96,7 +100,7 @@ impl Stream {
                 Some(after) if after.digest != before.digest => Change::Other { property: Property::Payload },
                 Some(_) => continue,
             };
-            differs(format!("message {sequence}"), change);
+            differs(Item::MessageAt { sequence: *sequence }, change);
         }
         for (consumer, before) in &self.consumers {
             let change = match now.consumers.get(consumer) {
@@ -104,7 +108,7 @@ impl Stream {
                 Some(after) => before.changed(after),
             };
             if let Some(change) = change {
-                differs(format!("consumer {consumer}"), change);
+                differs(Item::Consumer { name: consumer.clone() }, change);
             }
         }
         differences
@@ -145,7 +149,7 @@ mod tests {
         NatsDump { streams: BTreeMap::from([("S".into(), stream)]) }
     }
 
-    fn changed(change: impl FnOnce(&mut Stream)) -> (String, Change) {
+    fn changed(change: impl FnOnce(&mut Stream)) -> (Item, Change) {
         let mut after = stream();
         change(&mut after);
         let mut found = dump(stream()).against(&dump(after));
@@ -164,26 +168,29 @@ mod tests {
 
     #[test]
     fn every_part_of_messages_and_consumers_counts() {
+        let message = |sequence| Item::MessageAt { sequence };
+        let consumer = || Item::Consumer { name: "worker".into() };
+        let whole = || Item::Stream { name: "S".into() };
         let other = |property| Change::Other { property };
         let worker = |change: fn(&mut Consumer)| changed(|s| change(s.consumers.get_mut("worker").unwrap()));
         for (found, what, change) in [
-            (changed(|s| drop(s.messages.remove(&1))), "message 1", Change::Gone),
+            (changed(|s| drop(s.messages.remove(&1))), message(1), Change::Gone),
             (
                 changed(|s| s.messages.get_mut(&1).unwrap().subject = "s.x".into()),
-                "message 1",
+                message(1),
                 Change::changed(Property::Subject, "s.a", "s.x"),
             ),
-            (changed(|s| s.messages.get_mut(&2).unwrap().digest = "e".into()), "message 2", other(Property::Payload)),
-            (changed(|s| drop(s.consumers.remove("worker"))), "consumer worker", Change::Gone),
-            (worker(|c| c.acknowledged = 0), "consumer worker", Change::changed(Property::Acknowledged, 1, 0)),
-            (worker(|c| c.config = "d".into()), "consumer worker", other(Property::Configuration)),
-            (changed(|s| s.replicas = 1), "stream S", Change::changed(Property::Replicas, 3, 1)),
-            (changed(|s| s.subjects.clear()), "stream S", other(Property::Subjects)),
+            (changed(|s| s.messages.get_mut(&2).unwrap().digest = "e".into()), message(2), other(Property::Payload)),
+            (changed(|s| drop(s.consumers.remove("worker"))), consumer(), Change::Gone),
+            (worker(|c| c.acknowledged = 0), consumer(), Change::changed(Property::Acknowledged, 1, 0)),
+            (worker(|c| c.config = "d".into()), consumer(), other(Property::Configuration)),
+            (changed(|s| s.replicas = 1), whole(), Change::changed(Property::Replicas, 3, 1)),
+            (changed(|s| s.subjects.clear()), whole(), other(Property::Subjects)),
         ] {
-            assert_eq!(found, (what.to_owned(), change));
+            assert_eq!(found, (what, change));
         }
         let gone = dump(stream()).against(&NatsDump::default());
-        let expected = ["stream S", "message 1", "message 2", "consumer worker"];
+        let expected = [whole(), message(1), message(2), consumer()];
         assert_eq!(gone, expected.map(|what| Difference::new("S", what, Change::Gone)));
     }
 }

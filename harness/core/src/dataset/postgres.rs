@@ -54,10 +54,10 @@ impl PostgresDump {
                 None => Some(Change::Gone),
                 Some(after) => before.changed(after),
             };
-            differences.extend(change.map(|change| Difference::new(&before.schema, name, change)));
+            differences.extend(change.map(|change| Difference::of_relation(&before.schema, name, change)));
         }
         let added = now.relations.iter().filter(|(name, it)| it.in_dataset && !self.relations.contains_key(*name));
-        differences.extend(added.map(|(name, it)| Difference::new(&it.schema, name, Change::New)));
+        differences.extend(added.map(|(name, it)| Difference::of_relation(&it.schema, name, Change::New)));
         differences
     }
 
@@ -170,7 +170,8 @@ mod tests {
     fn missing_tables_and_new_dataset_tables_are_differences() {
         let before = dump(&[("s.a", false, "d", rows(1, "a"))]);
         let now = dump(&[("s.own", true, "d", rows(1, "a")), ("s.other", false, "d", rows(1, "a"))]);
-        let expected = [Difference::new("s", "s.a", Change::Gone), Difference::new("s", "s.own", Change::New)];
+        let expected =
+            [Difference::of_relation("s", "s.a", Change::Gone), Difference::of_relation("s", "s.own", Change::New)];
         assert_eq!(before.against(&now), expected);
     }
 

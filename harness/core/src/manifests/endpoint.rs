@@ -265,7 +265,7 @@ spec:
 ---
 {apiVersion: v1, kind: Service, metadata: {name: elsewhere, namespace: shop}, spec: {type: ExternalName, externalName: example.com}}
 ---
-{apiVersion: v1, kind: Service, metadata: {name: nobody, namespace: shop}, spec: {selector: {app: nobody}, ports: [{port: 80}]}}
+{apiVersion: v1, kind: Service, metadata: {name: unused, namespace: shop}, spec: {selector: {app: unused}, ports: [{port: 80}]}}
 "#;
 
     #[test]

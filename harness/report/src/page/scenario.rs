@@ -236,7 +236,7 @@ fn fault(fault: &FaultRecord) -> FaultView {
         (Claim::Control, fault.control.is_clean(), control(&fault.control)),
     ];
     FaultView {
-        fault: fault.description.clone(),
+        fault: text::fault::fault(&fault.description),
         pieces: pieces.into_iter().map(|(claim, shown, text)| (claimed(claim), shown, text)).collect(),
     }
 }

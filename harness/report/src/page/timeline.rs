@@ -147,7 +147,7 @@ impl Axis {
         let span = |fault: &FaultWindow| Span {
             from: self.at(fault.from_ms),
             to: self.at(fault.healed_ms.unwrap_or(self.end_ms)),
-            text: fault.description.clone(),
+            text: text::fault::fault(&fault.description),
         };
         timeline.faults.iter().map(span).collect()
     }
@@ -195,8 +195,9 @@ impl Axis {
     }
 
     fn actions(&self, timeline: &ScenarioTimeline) -> Vec<Tick> {
-        let injected = timeline.faults.iter().map(|fault| (fault.from_ms, format!("inject: {}", fault.description)));
-        let healed = timeline.faults.iter().filter_map(|f| Some((f.healed_ms?, format!("healed: {}", f.description))));
+        let name = |fault: &FaultWindow| text::fault::fault(&fault.description);
+        let injected = timeline.faults.iter().map(|fault| (fault.from_ms, format!("inject: {}", name(fault))));
+        let healed = timeline.faults.iter().filter_map(|f| Some((f.healed_ms?, format!("healed: {}", name(f)))));
         let actions = timeline.actions.iter().map(|(at_ms, action)| (*at_ms, words::action(action)));
         let mut all: Vec<At<String>> = injected.chain(healed).chain(actions).collect();
         all.sort();

@@ -2,6 +2,7 @@
 
 use crate::matrix;
 use crate::text::check::{detail, title, word};
+use crate::text::fault::fault;
 use crate::text::metric;
 use crate::text::promise::word_of_check;
 use crate::text::proof::proof;
@@ -89,7 +90,9 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
             Some(format!("cluster {cluster} is ready: Kubernetes {kubernetes}, nodes {}{found}", nodes.join(", ")))
         }
         Event::PhaseStarted { scenario, phase } => Some(format!("[{scenario}] {}", phase.title())),
-        Event::FaultInjecting { scenario, description, .. } => Some(format!("[{scenario}] fault: {description}")),
+        Event::FaultInjecting { scenario, description, .. } => {
+            Some(format!("[{scenario}] fault: {}", fault(description)))
+        }
         Event::FaultProven { scenario, proof: shown, .. } => {
             Some(format!("[{scenario}] took effect: {}", proof(shown)))
         }
@@ -123,7 +126,9 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some((Some(scenario), summary.clone())),
         Event::PhaseStarted { scenario, phase } => Some((Some(scenario), phase.title().to_owned())),
-        Event::FaultInjecting { scenario, description, .. } => Some((Some(scenario), format!("fault: {description}"))),
+        Event::FaultInjecting { scenario, description, .. } => {
+            Some((Some(scenario), format!("fault: {}", fault(description))))
+        }
         _ => None,
     }
 }

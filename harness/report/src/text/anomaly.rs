@@ -1,41 +1,52 @@
 //! Text for anomalies in client histories, and for histories with insufficient data.
 
+use super::item::{as_a_whole, item};
 use super::words::{count, group};
 use gauntlet_core::checkers::{Anomalies, Anomaly, AnomalyKind, Counted, Shortfall};
 
 /// Describes one anomaly.
 pub fn anomaly(anomaly: &Anomaly) -> String {
     match anomaly {
-        Anomaly::Lost { what, found: None, .. } => format!("{what} was acknowledged but is missing"),
+        Anomaly::Lost { what, found: None, .. } => format!("{} was acknowledged but is missing", item(what)),
         Anomaly::Lost { what, found: Some(found), .. } => {
-            format!("{what} was acknowledged, but {found} was found instead")
+            format!("{} was acknowledged, but {} was found instead", item(what), item(found))
         }
-        Anomaly::Phantom { what, found, refused: true } => format!("{what} holds {found}, which had been refused"),
-        Anomaly::Phantom { what, found, refused: false } => format!("{what} holds {found}, which no client wrote"),
-        Anomaly::Duplicate { what, times } => format!("{what} appears {times} times"),
+        Anomaly::Phantom { what, found, refused: true } => {
+            format!("{} holds {}, which had been refused", item(what), item(found))
+        }
+        Anomaly::Phantom { what, found, refused: false } => {
+            format!("{} holds {}, which no client wrote", item(what), item(found))
+        }
+        Anomaly::Duplicate { what, times } => format!("{} appears {times} times", item(what)),
         Anomaly::Reordered { earlier, later } => {
-            format!("{earlier} was acknowledged before {later} was sent, but is ordered after it")
+            format!("{} was acknowledged before {} was sent, but is ordered after it", item(earlier), item(later))
         }
-        Anomaly::AckedWithoutQuorum { what, .. } => format!("{what} was acknowledged while there was no quorum"),
+        Anomaly::AckedWithoutQuorum { what, .. } => {
+            format!("{} was acknowledged while there was no quorum", item(what))
+        }
         Anomaly::StaleRead { what, confirmed, found: Some(found), .. } => {
-            format!("{what} was read in version {found} after version {confirmed} was acknowledged")
+            format!("{} was read in version {found} after version {confirmed} was acknowledged", item(what))
         }
         Anomaly::StaleRead { what, confirmed, found: None, .. } => {
-            format!("{what} was missing after version {confirmed} was acknowledged")
+            format!("{} was missing after version {confirmed} was acknowledged", item(what))
         }
         Anomaly::WrongTotal { expected, total, .. } => {
             format!("the account balances sum to {total}, expected {expected}")
         }
-        Anomaly::Undelivered { what } => format!("{what} was never delivered to the consumer"),
-        Anomaly::Redelivered { what, .. } => format!("{what} was delivered again after it was acknowledged"),
+        Anomaly::Undelivered { what } => format!("{} was never delivered to the consumer", item(what)),
+        Anomaly::Redelivered { what, .. } => format!("{} was delivered again after it was acknowledged", item(what)),
         Anomaly::FloorWentBack { before, now, .. } => {
             format!("the consumer's ack floor went back to {now} after everything up to {before} was acknowledged")
         }
-        Anomaly::NotEnded { what, state } => format!("{what} was accepted and never ended; its state is {state}"),
-        Anomaly::RepeatedRun { what, after_end: true, .. } => {
-            format!("{what} was run again after its end was confirmed")
+        Anomaly::NotEnded { what, state } => {
+            format!("{} was accepted and never ended; its state is {state}", item(what))
         }
-        Anomaly::RepeatedRun { what, after_end: false, .. } => format!("{what} was run again while it was running"),
+        Anomaly::RepeatedRun { what, after_end: true, .. } => {
+            format!("{} was run again after its end was confirmed", item(what))
+        }
+        Anomaly::RepeatedRun { what, after_end: false, .. } => {
+            format!("{} was run again while it was running", item(what))
+        }
     }
 }
 
@@ -114,7 +125,7 @@ fn shortfall(shortfall: &Shortfall) -> String {
         Shortfall::TooFew { operations, seen, needed } => {
             format!("{} {}, {} needed", count(*seen), counted(operations), count(*needed))
         }
-        Shortfall::NotReadToEnd { what } => format!("the final state of {what} was not read completely"),
+        Shortfall::NotReadToEnd { what } => format!("the final state of {} was not read completely", as_a_whole(what)),
         Shortfall::NotReadBack { count: n } => format!("{} acknowledged writes were not read back", count(*n)),
         Shortfall::NotLookedUp { job } => format!("job {job} was accepted but its final state was not read"),
         Shortfall::WithoutId { submission } => format!("submission {submission} was accepted without an id"),
@@ -149,13 +160,15 @@ fn counted(counted: &Counted) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::item::Item;
 
     #[test]
     fn anomalies_are_counted_by_what_is_wrong() {
-        let not_ended = || Anomaly::NotEnded { what: "job a".into(), state: "running".into() };
-        let lost = || Anomaly::Lost { what: "job b".into(), acked_us: 1, found: None };
-        let run_again = || Anomaly::RepeatedRun { what: "job d".into(), at_us: 1, after_end: false };
-        let stranger = || Anomaly::Phantom { what: "job c".into(), found: "x".into(), refused: false };
+        let job = |id: &str| Item::Job { id: id.into() };
+        let not_ended = || Anomaly::NotEnded { what: job("a"), state: "running".into() };
+        let lost = || Anomaly::Lost { what: job("b"), acked_us: 1, found: None };
+        let run_again = || Anomaly::RepeatedRun { what: job("d"), at_us: 1, after_end: false };
+        let stranger = || Anomaly::Phantom { what: job("c"), found: Item::Value { value: "x".into() }, refused: false };
         for (anomalies, text) in [
             (vec![not_ended()], "1 of 2,310 accepted jobs never ended"),
             (vec![lost(), lost()], "2 of 2,310 accepted jobs were lost"),
@@ -169,7 +182,7 @@ mod tests {
 
     #[test]
     fn only_the_first_anomalies_are_listed() {
-        let lost = |n: u32| Anomaly::Undelivered { what: format!("message {n}") };
+        let lost = |sequence: u64| Anomaly::Undelivered { what: Item::MessageAt { sequence } };
         let all: Vec<Anomaly> = (1..=5).map(lost).collect();
         let text = examples(&Anomalies::of(&all));
         assert!(text.starts_with("message 1 was never delivered to the consumer; message 2"), "{text}");

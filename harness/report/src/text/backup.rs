@@ -1,5 +1,6 @@
 //! Text for backup and restore findings: backup files, restores of damaged files, and differences in the test dataset.
 
+use super::item::in_dataset;
 use super::words::{count, list, seconds, was};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::{Change, Difference, Property};
@@ -74,7 +75,7 @@ fn items(items: DatasetItems) -> &'static str {
 }
 
 fn difference(difference: &Difference) -> String {
-    let what = &difference.what;
+    let what = in_dataset(&difference.what);
     match &difference.change {
         Change::Gone => format!("{what} is missing"),
         Change::New => format!("{what} is new"),

@@ -5,6 +5,7 @@ use crate::text::summary::summary;
 use gauntlet_core::checkers::{Anomaly, Shortfall};
 use gauntlet_core::finding::{NotObserved, NotSaved};
 use gauntlet_core::history::OperationGroup;
+use gauntlet_core::item::Item;
 
 fn check(name: &str) -> Check {
     Check::new("s", name, "p")
@@ -38,7 +39,7 @@ fn a_title_includes_subject_and_situation() {
 
 #[test]
 fn a_broken_check_has_a_one_sentence_summary_with_numbers() {
-    let lost = |n: u32| Anomaly::Lost { what: format!("key k{n}"), acked_us: 1, found: None };
+    let lost = |n: u32| Anomaly::Lost { what: Item::Key { key: format!("k{n}") }, acked_us: 1, found: None };
     let unavailable = Finding::Unavailable {
         client: "redis".into(),
         group: Some(OperationGroup::Shard("r-1".into())),

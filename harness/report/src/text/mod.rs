@@ -4,8 +4,10 @@
 //! - [`check`]: titles and findings of checks
 //! - [`summary`]: one-sentence summaries of broken checks
 //! - [`verdict`]: reasons for a scenario's verdict; controls
+//! - [`fault`]: what a fault does and to what
 //! - [`proof`]: proofs that a fault took effect and was healed
 //! - [`anomaly`]: anomalies in client histories
+//! - [`item`]: keys, messages and jobs in a store
 //! - [`metric`]: names of metrics
 //! - [`matrix`]: cells of the network matrix
 //! - [`mistake`]: mistakes in manifests
@@ -20,7 +22,9 @@
 pub mod anomaly;
 pub mod backup;
 pub mod check;
+pub mod fault;
 pub mod ingress;
+pub mod item;
 mod jobs;
 pub mod matrix;
 pub mod metric;

@@ -47,7 +47,7 @@ fn unproven(fault: &FaultRecord, claim: Claim) -> String {
         Claim::Healed => proof(&fault.healed),
         Claim::Control => control(&fault.control),
     };
-    format!("not proven that the fault `{}` {}: {why}", fault.description, claimed(claim))
+    format!("not proven that the fault `{}` {}: {why}", super::fault::fault(&fault.description), claimed(claim))
 }
 
 /// Describes a claim that must be proven about a fault.

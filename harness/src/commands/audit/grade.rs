@@ -2,7 +2,7 @@
 
 use super::tries::{Effort, Target, Try};
 use gauntlet_core::event::{Event, Record};
-use gauntlet_core::{CheckResult, Observations, Situation};
+use gauntlet_core::{CheckResult, Observations, Situation, Verdict};
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, Grade};
 use gauntlet_report::model::ScenarioOutcome;
@@ -53,9 +53,9 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
 }
 
 fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
-    match outcome.verdict.word() {
-        "passed" => (Grade::Passed, String::new()),
-        "failed" => (Grade::FalseAlarm, format!("by {}", names(broken(outcome)))),
+    match outcome.verdict {
+        Verdict::Passed(_) => (Grade::Passed, String::new()),
+        Verdict::Failed => (Grade::FalseAlarm, format!("by {}", names(broken(outcome)))),
         _ => (Grade::Unclear, unclear(run, outcome)),
     }
 }
@@ -63,12 +63,12 @@ fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
 fn of_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
     let expected = || broken(outcome).filter(move |result| target.expects(&result.check));
     let by_expected = || (Grade::Killed, format!("by {}", names(expected())));
-    match outcome.verdict.word() {
-        "failed" if expected().next().is_some() => by_expected(),
-        "failed" => {
+    match outcome.verdict {
+        Verdict::Failed if expected().next().is_some() => by_expected(),
+        Verdict::Failed => {
             (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(broken(outcome)), target.expected()))
         }
-        "passed" => (Grade::Survived, String::new()),
+        Verdict::Passed(_) => (Grade::Survived, String::new()),
         // The verdict only reflects that the run was terminated.
         _ if is_ended_early && expected().any(|result| is_proven(&outcome.observations, result)) => by_expected(),
         _ => (Grade::Unclear, unclear(run, outcome)),
@@ -172,7 +172,7 @@ mod tests {
     fn a_run_is_decided_by_the_expected_check_once_all_faults_took_effect() {
         let scenario = || "a.b".to_owned();
         let fault = || FaultId::new("hold-container", 1);
-        let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: String::new() };
+        let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
         let (shown, missing) = (Proof::Shown(gauntlet_core::Observed::StoreEmpty), Proof::Missing(String::new()));
         let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(Finding::AsExpected) };
