@@ -61,8 +61,8 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
     events.extend((0..WAITS_MINUTES).map(|minute| waiting(info.name, minute * 60_000)));
     let mut seen = Observations::default();
     for number in 1..=FAULTS {
-        let (fault, description) =
-            (FaultId::new("hold-container", number), "kill a container and keep it down".to_owned());
+        let fault = FaultId::new("hold-container", number);
+        let description = gauntlet_core::FaultDescription::from("kill a container and keep it down");
         let control = Control::Clean { finding: Finding::AsExpected };
         let record = FaultRecord::new(fault.clone(), description.clone(), control);
         seen.faults.push(FaultRecord { effect: shown(), healed: shown(), ..record });
@@ -174,5 +174,5 @@ fn no_line_of_a_log_is_wider_than_160_letters() {
     let wide: Vec<&String> = lines.iter().filter(|line| line.chars().count() > WIDEST).collect();
     assert!(wide.is_empty(), "{wide:#?}");
     assert!(lines.iter().any(|line| line.ends_with('…')), "nothing was cut");
-    assert!(lines.iter().any(|line| line.contains("longest unavailability, endpoint")), "no metrics are shown");
+    assert!(lines.iter().any(|line| line.contains("longest unavailability (endpoint")), "no metrics are shown");
 }

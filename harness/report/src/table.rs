@@ -42,7 +42,10 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     if run.outcomes.is_empty() {
         for error in &run.errors {
-            let _ = writeln!(text, "could not {}: {}", error.stage.title(), error.message);
+            let message = format!("could not {}: {}", error.stage.title(), error.message);
+            for line in message.lines().flat_map(|line| wrapped(line, 0)) {
+                let _ = writeln!(text, "{line}");
+            }
         }
     }
     let counts: Vec<String> = ["passed", "failed", "inconclusive", "skipped"]
@@ -299,6 +302,18 @@ mod tests {
     }
 
     #[test]
+    fn a_long_error_of_the_set_up_is_wrapped_and_keeps_its_lines() {
+        let message = format!("{}\nhint: use another context", "refused ".repeat(40));
+        let error = crate::model::StageError { stage: gauntlet_core::event::Stage::Apply, message, hints: vec![] };
+        let mut run = RunModel::of([]);
+        run.errors.push(error);
+        let text = render(&run, Path::new("r"), false);
+        assert!(text.lines().all(|line| line.len() <= WIDTH), "{text}");
+        assert_eq!(text.matches("refused").count(), 40, "{text}");
+        assert!(text.contains("\nhint: use another context\n"), "{text}");
+    }
+
+    #[test]
     fn a_long_command_is_wrapped_with_line_continuations() {
         let command = format!("gauntlet run {}", "--expect-digest 0123456789 ".repeat(20));
         let text = continued(command.trim_end());
@@ -344,7 +359,7 @@ mod tests {
             let line = text.lines().find(|line| line.contains("a.passed")).unwrap();
             let (long, short) = ("x".repeat(30), "xxxx");
             let expected =
-                format!("longest unavailability, {long} 11 of 12 s, longest unavailability, {short} 9 of 12 s");
+                format!("longest unavailability ({long}) 11 of 12 s, longest unavailability ({short}) 9 of 12 s");
             assert!(line.ends_with(&expected), "{line}");
         }
     }
@@ -363,6 +378,6 @@ mod tests {
             of(names::LONGEST_UNAVAILABILITY, "ads", 0.1),
             of(names::LONGEST_UNAVAILABILITY, "web", 46.0),
         ];
-        assert_eq!(metrics(&outcome, 40), "longest unavailability, web 46 s");
+        assert_eq!(metrics(&outcome, 40), "longest unavailability (web) 46 s");
     }
 }

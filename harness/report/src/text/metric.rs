@@ -2,12 +2,13 @@
 
 use super::words::number;
 use gauntlet_core::check::MetricId;
-use gauntlet_core::{Metric, Subject, names};
+use gauntlet_core::{Metric, Subject, Unit, names};
 
-/// `failover time`, `acknowledged writes lost, redis`
+/// `failover time`, `acknowledged writes lost (redis)`
 pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
     let quantity = match id.as_str() {
         names::ACKNOWLEDGEMENTS_FORGOTTEN => "acknowledgements lost on leader failover".to_owned(),
+        names::FEWEST_READY => "minimum ready replicas".to_owned(),
         names::LATENCY_P50 => "p50 latency".to_owned(),
         names::LATENCY_P95 => "p95 latency".to_owned(),
         names::LATENCY_P99 => "p99 latency".to_owned(),
@@ -19,7 +20,7 @@ pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
         // The other ids are readable as they are.
         other => other.replace('-', " "),
     };
-    subject.map_or(quantity.clone(), |subject| format!("{quantity}, {}", of(subject)))
+    subject.map_or(quantity.clone(), |subject| format!("{quantity} ({})", of(subject)))
 }
 
 fn of(subject: &Subject) -> &str {
@@ -38,14 +39,26 @@ pub fn value(metric: &Metric) -> String {
     format!("{} {}", number(metric.value), metric.unit.symbol())
 }
 
-/// `failover time 9.1 of 12 s`, rounded for reading. A limit of 0 is omitted.
+/// The title, the value and the limit, rounded for reading. A limit of 0 is omitted.
+///
+/// ```
+/// use gauntlet_core::{Metric, names};
+/// use gauntlet_report::text::metric::with_limit;
+///
+/// let failover = Metric::seconds(names::FAILOVER_TIME, 9.137).limit(12.0);
+/// assert_eq!(with_limit(&failover), "failover time 9.1 of 12 s");
+/// ```
 pub fn with_limit(metric: &Metric) -> String {
     let limit = metric.limit.filter(|limit| *limit > 0.0);
     let of = limit.map_or(String::new(), |limit| format!(" of {}", number(limit)));
     // A tenth is too coarse beside a limit below one, and must not hide that the limit was exceeded.
     let is_fine = |limit: f64| limit < 1.0 || (metric.value != limit && rounded(metric.value) == number(limit));
     let value = if limit.is_some_and(is_fine) { number(metric.value) } else { rounded(metric.value) };
-    format!("{} {value}{of} {}", title(metric), metric.unit.symbol())
+    // The name of a count already says what is counted.
+    match metric.unit {
+        Unit::Seconds | Unit::Percent => format!("{} {value}{of} {}", title(metric), metric.unit.symbol()),
+        _ => format!("{} {value}{of}", title(metric)),
+    }
 }
 
 /// Whether the value is displayed as `0`.
@@ -62,7 +75,6 @@ fn rounded(value: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Unit;
 
     #[test]
     fn a_metric_is_shown_with_its_subject_and_limit() {
@@ -75,6 +87,7 @@ mod tests {
         }
         let lost = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, 0.5, Unit::Percent);
         let lost = Metric { subject: Some(Subject::client("redis")), ..lost };
-        assert_eq!(with_limit(&lost), "acknowledged writes lost, redis 0.5 %");
+        assert_eq!(with_limit(&lost), "acknowledged writes lost (redis) 0.5 %");
+        assert_eq!(with_limit(&Metric::new(names::PROBES, 30.0, Unit::Probes)), "probes 30");
     }
 }
