@@ -218,6 +218,31 @@ fn retired_words_occur_in_no_public_name_and_in_no_message() {
 }
 
 #[test]
+fn vague_words_occur_in_no_comment_name_or_message() {
+    let glossary = std::fs::read_to_string(root().join("docs/glossary.md")).unwrap();
+    let listed = glossary.lines().find(|line| line.contains("these vague words")).expect("the glossary lists them");
+    let vague: Vec<&str> = listed.split('*').skip(1).step_by(2).collect();
+    assert!(vague.len() > 5, "{listed}");
+    let is_vague = |word: &str| vague.iter().any(|vague| word.eq_ignore_ascii_case(vague));
+    let mut found = Vec::new();
+    for file in ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder))) {
+        let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        if name.starts_with("schema1") || name == "vocabulary.rs" {
+            continue;
+        }
+        for (line, number) in std::fs::read_to_string(&file).unwrap().lines().zip(1..) {
+            // A quoted single word is data, such as the Unix user or the former name of a field.
+            let is_prose = |(place, part): &(usize, &str)| place % 2 == 0 || part.contains(' ');
+            let parts = line.split('"').enumerate().filter(is_prose).map(|(_, part)| part);
+            if parts.flat_map(|part| part.split(|c: char| !c.is_alphabetic())).any(is_vague) {
+                found.push(format!("{}:{number}: {}", file.display(), line.trim()));
+            }
+        }
+    }
+    assert!(found.is_empty(), "name the subject and the action, see docs/glossary.md\n{}", found.join("\n"));
+}
+
+#[test]
 fn retired_words_are_not_shown_by_the_page() {
     let glossary = std::fs::read_to_string(root().join("docs/glossary.md")).unwrap();
     let mut retired = retired(&glossary);
