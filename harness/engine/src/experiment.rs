@@ -80,8 +80,8 @@ impl ScenarioContext {
     /// Journals and injects a fault, for scenarios that do more than [`ScenarioContext::with_fault`] while it lasts. Its
     /// record begins with the proof of its effect; complete it with [`ScenarioContext::heal`].
     ///
-    /// Two scenarios need this: `backup.faulty` takes members down one after another without healing in between, and
-    /// `network.matrix` needs to know how its fault took effect.
+    /// Two scenarios need this: `backup.faulty`, whose stores are tried at the same time and have no common phase, and
+    /// `network.matrix`, which needs to know how its fault took effect.
     ///
     /// # Errors
     /// The fault could not be journalled or injected.

@@ -113,16 +113,16 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         let room = VolumeSize { bytes: checks::too_small(healthy.need), tried: healthy.need };
         let job = room::job(ctx, self.target, &name, room).await?;
         let fault = SmallVolume { namespace: namespace.to_owned(), name: name.clone(), job, need: healthy.need };
-        let observe = async {
+        let fault = ctx.inject(fault, healthy.control.clone()).await?;
+        if fault.took_effect() {
             let within = self.target.backup.within.0;
             let ended = take::await_end(ctx, namespace, &name, within).await.ok();
             let left = room::left(ctx, namespace, &name).await;
             let left = left.map(|all| checks::named_like_backups(&self.target.patterns(), &all.concat()));
             let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(Situation::VolumeFull);
             ctx.record(checks::incomplete(&check, ended.as_ref(), left, within));
-            Ok(())
-        };
-        ctx.with_fault(fault, &healthy.control, observe).await.map(drop)
+        }
+        ctx.heal(fault).await
     }
 
     /// Injects the outages one after the other and takes a backup during each. Returns the backups whose jobs succeeded
@@ -205,8 +205,10 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         (word, situation): (&str, Situation),
     ) -> Result<Option<Control>, Error> {
         let store = self.target.store.name.value.clone();
-        let fault = Wipe { store, dataset: &self.dataset };
-        if self.ctx.with_fault(fault, &healthy.control, async { Ok(()) }).await?.is_none() {
+        let fault = self.ctx.inject(Wipe { store, dataset: &self.dataset }, healthy.control.clone()).await?;
+        let took_effect = fault.took_effect();
+        self.ctx.heal(fault).await?;
+        if !took_effect {
             return Ok(None);
         }
         let check = self.check(names::COMPLETE_BACKUP_RESTORES).when(situation);
@@ -225,17 +227,16 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         for (number, pattern) in self.target.patterns().iter().enumerate() {
             let file = files::fill(pattern, time);
             let claim = self.target.claim(self.ctx).await?;
-            let fault = CutFile::new(claim, &file);
-            let observe = async {
+            let fault = self.ctx.inject(CutFile::new(claim, &file), control.clone()).await?;
+            if fault.took_effect() {
                 let check = self.check(names::TRUNCATED_BACKUP_REFUSED);
                 let part = self.word(&format!("cut-{number}"));
                 self.ctx.record(match restore::restore(self.ctx, self.target, time, &part).await? {
                     Ok(()) => check.broken(Finding::RestoredDamaged { file, damage: Damage::Half }),
                     Err(finding) => check.held(finding),
                 });
-                Ok(())
-            };
-            self.ctx.with_fault(fault, control, observe).await?;
+            }
+            self.ctx.heal(fault).await?;
         }
         let check = self.check(names::INTACT_BACKUP_RESTORES);
         self.ctx.record(match restore::restore(self.ctx, self.target, time, &self.word("again")).await? {
