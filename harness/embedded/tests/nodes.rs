@@ -35,6 +35,7 @@ fn main() {
         trial("a_node_that_was_stopped_starts_its_pods_anew", pods_are_started_anew),
         trial("a_node_that_was_frozen_goes_on_where_it_stood", pods_go_on),
         trial("a_node_that_was_cut_off_runs_on_and_ends_what_was_replaced", pods_run_on_alone),
+        trial("containers_do_not_inherit_the_users_session_keyring", keyring_is_the_clusters),
     ];
     libtest_mimic::run(&arguments, trials).exit();
 }
@@ -363,4 +364,20 @@ async fn pods_run_on_alone(ctx: TestContext) -> Outcome {
     check(containers(&after) == containers(&before), "it is another container")?;
     check(ctx.lines(&after, "disk/runs") == 1, "it was started again")?;
     check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
+}
+
+/// A keyring that the cluster created is anonymous and belongs to its root. An inherited one has another name or owner.
+async fn keyring_is_the_clusters(ctx: TestContext) -> Outcome {
+    use nix::libc::{KEY_SPEC_SESSION_KEYRING, KEYCTL_DESCRIBE, SYS_keyctl};
+    let script = format!(
+        r#"my $key = "\0" x 200;
+        exit 0 if syscall({SYS_keyctl}, {KEYCTL_DESCRIBE}, {KEY_SPEC_SESSION_KEYRING}, $key, 200) < 0 && $!{{ENOSYS}};
+        exit($key =~ /^keyring;0;0;\w+;_ses\0/ ? 0 : 1)"#
+    );
+    let container = json!({"name": "c", "image": "redis:7", "command": ["perl", "-e", script]});
+    let pod = json!({"metadata": {"name": "keys"}, "spec": {"restartPolicy": "Never", "containers": [container]}});
+    ctx.client.post(PODS, pod).await?;
+    let has_ended = |pod: &Value| ["Succeeded", "Failed"].contains(&text(pod, "/status/phase"));
+    let ended = ctx.pod("the pod to end", "keys", has_ended).await?;
+    check(ended["status"]["phase"] == "Succeeded", "the container has a keyring that the cluster did not create")
 }
