@@ -3,12 +3,13 @@
 
 use super::names::lasting_name;
 use crate::text::check::title;
+use crate::text::fault::fault;
 use crate::text::words::{self, group};
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
+use gauntlet_core::CheckResult;
 use gauntlet_core::check::pairs as pair_results;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::timeline::{Action, PodState};
-use gauntlet_core::{CheckResult, FaultDescription};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -71,7 +72,8 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
     };
     for n in 0..before.faults.len().max(after.faults.len()) {
         let (old, new) = (before.faults.get(n), after.faults.get(n));
-        let names = fault_names([old, new].into_iter().flatten().map(|fault| &fault.description).collect());
+        let mut names: Vec<String> = [old, new].into_iter().flatten().map(|it| fault(&it.description)).collect();
+        names.dedup();
         let _ = writeln!(
             text,
             "  fault: {}: {} → {}",
@@ -80,16 +82,6 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
             describe_window(after, new)
         );
     }
-}
-
-/// The distinct names of paired faults. An older run's text cannot be compared with data, so the data names both.
-fn fault_names(mut descriptions: Vec<&FaultDescription>) -> Vec<String> {
-    let is_data = |description: &&FaultDescription| !matches!(description, FaultDescription::Recorded(_));
-    if descriptions.iter().any(is_data) {
-        descriptions.retain(is_data);
-    }
-    descriptions.dedup();
-    descriptions.into_iter().map(crate::text::fault::fault).collect()
 }
 
 /// An event that can be matched across runs. Pod names are the stable ones.
@@ -358,14 +350,6 @@ mod tests {
         {
             assert!(text.contains(expected), "{expected} is not in {text}");
         }
-    }
-
-    #[test]
-    fn recorded_text_does_not_differ_from_data() {
-        let kill = |pod: &str| FaultDescription::KillPods { pods: vec![pod.into()] };
-        let old = FaultDescription::from("delete without notice a");
-        assert_eq!(fault_names(vec![&old, &kill("a")]), ["force-delete a"]);
-        assert_eq!(fault_names(vec![&kill("a"), &kill("b")]), ["force-delete a", "force-delete b"]);
     }
 
     #[test]

@@ -49,7 +49,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::ACKNOWLEDGED_WRITES => format!("acknowledged writes to {of} are not lost"),
         names::ALERT_FIRES => format!("the alert {of} reaches an Alertmanager when its targets are gone"),
         names::ALERT_SILENT => format!("the alert {of} does not fire while the system is healthy"),
-        names::ALERT_WAITS => format!("the alert {of} fires once its condition has held for the promised duration"),
+        names::ALERT_WAITS => format!("the alert {of} fires once its cause has lasted for the promised duration"),
         names::ALWAYS_A_POD => during(&format!("{of} always has a pod that is ready")),
         names::ANSWERS_IN_TIME => during(&format!("{of} answers in time")),
         names::BACKUP_FAILED_JOBS_KEPT => "as many failed backup jobs are kept as promised".to_owned(),
@@ -71,7 +71,9 @@ pub(super) fn expected(check: &Check) -> String {
         names::CONNECTIONS_SUFFICE => format!("{of} has enough connections for all pods"),
         names::CONSUMER_RESUMES => "the consumer resumes where it left off".to_owned(),
         names::CORRUPTED_BACKUP_REFUSED => "a restore from a corrupted file does not report success".to_owned(),
-        names::CORS_AS_SET => format!("the Ingress {of} allows CORS requests only from the configured origins"),
+        names::CORS_AS_SET => {
+            format!("the Ingress {of} allows CORS requests from the configured origins and no others")
+        }
         names::DATA_MIGRATED => format!("the new {of} has everything that the old one held"),
         names::DATA_RESTORED => after("everything acknowledged before the backup is restored"),
         names::DATA_UNREADABLE => during("not all data can be read"),
@@ -115,7 +117,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::PROCEDURE_WORKS => format!("the procedure `{of}` does what it says"),
         names::QUORUM_KEPT => format!("every eviction leaves a quorum of {of} ready"),
         names::RATE_LIMITED => format!("the Ingress {of} refuses requests above its limit, and none below"),
-        names::REACHABILITY => format!("{of} reaches only its allowed destinations"),
+        names::REACHABILITY => format!("{of} reaches its allowed destinations and no others"),
         names::READS_CURRENT => format!("reads of {of} see all previously acknowledged writes"),
         names::READS_NEED_QUORUM => during(&format!("{of} answers no linearizable read")),
         names::REPLACED_ELSEWHERE => during("other nodes take over its pods"),
@@ -443,14 +445,14 @@ fn alert(state: &AlertState) -> String {
         AlertState::NoRule => "no PrometheusRule defines it".to_owned(),
         AlertState::OtherSeverity { severity, promised } => format!("its severity is {severity}, promised {promised}"),
         AlertState::WithoutCause { expression } => {
-            format!("it fires although its condition does not hold: {expression}")
+            format!("it fires although its cause is absent: {expression}")
         }
         AlertState::TooEarly { promised_us } => {
-            format!("it fires before its condition has held for {}", lasting(*promised_us))
+            format!("it fires before its cause has lasted for {}", lasting(*promised_us))
         }
         AlertState::TooLate { after_us, promised_us } => {
             let (after, promised) = (lasting(*after_us), lasting(*promised_us));
-            format!("it does not fire although its condition has held for {after}, promised {promised}")
+            format!("it does not fire although its cause has lasted for {after}, promised {promised}")
         }
     }
 }

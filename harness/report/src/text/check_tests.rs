@@ -176,8 +176,8 @@ fn an_alert_state_is_reported_with_the_promised_duration() {
     let late = AlertState::TooLate { after_us: 600_000_000, promised_us: 300_000_000 };
     for (state, expected) in [
         (AlertState::On { expression: "up == 0".into() }, "it is firing: up == 0"),
-        (AlertState::TooEarly { promised_us: 300_000_000 }, "it fires before its condition has held for 5m"),
-        (late, "it does not fire although its condition has held for 10m, promised 5m"),
+        (AlertState::TooEarly { promised_us: 300_000_000 }, "it fires before its cause has lasted for 5m"),
+        (late, "it does not fire although its cause has lasted for 10m, promised 5m"),
     ] {
         assert_eq!(finding(&Finding::Alert { state }), expected);
     }

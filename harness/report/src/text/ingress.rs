@@ -114,7 +114,7 @@ pub fn timeouts_configured(reason: NoSilence) -> String {
     let why = match reason {
         NoSilence::WebsocketPromised => "a promised WebSocket is tested separately",
         NoSilence::NoTimeLeft => "there was no time left for it",
-        NoSilence::AtMostMinute => "no timeout is longer than a minute",
+        NoSilence::AtMostMinute => "no read timeout is longer than about a minute",
         NoSilence::NoWebsocket => "no pod accepts a WebSocket there",
     };
     format!("checked only in the nginx configuration; no idle connection was tested, since {why}")

@@ -155,7 +155,7 @@ fn untested_timeouts_are_reported_with_the_reason() {
     for (reason, expected) in [
         (NoSilence::WebsocketPromised, "since a promised WebSocket is tested separately"),
         (NoSilence::NoTimeLeft, "since there was no time left for it"),
-        (NoSilence::AtMostMinute, "since no timeout is longer than a minute"),
+        (NoSilence::AtMostMinute, "since no read timeout is longer than about a minute"),
         (NoSilence::NoWebsocket, "since no pod accepts a WebSocket there"),
     ] {
         let message = timeouts_configured(reason);

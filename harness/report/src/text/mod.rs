@@ -1,5 +1,5 @@
-//! The text of all reports. Results, verdicts and metrics are data with ids. They are formatted here and nowhere else,
-//! and the text is never parsed.
+//! The text of all reports. Results, verdicts and metrics are data with ids. They are formatted here, around the
+//! free text that [`gauntlet_core::finding`] allows, and the text is never parsed.
 //!
 //! - [`check`]: titles and findings of checks
 //! - [`summary`]: one-sentence summaries of broken checks
