@@ -47,7 +47,6 @@ pub async fn with_migration(mut system: System, no_install: bool) -> Result<Syst
     for path in system.step_paths().into_iter().chain([overlay(&system.contract, Some(from))?.overlay.path.as_str()]) {
         ensure_renderer(&system.folder.join(path), no_install).await?;
     }
-    system.render_steps().await?;
     let previous = system.at_overlay(from);
     previous.render().await?;
     (system.previous, system.is_previous_implied) = (Some(Arc::new(previous)), true);

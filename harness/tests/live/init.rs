@@ -64,7 +64,7 @@ pub fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
     for (from, says) in [
         ("nowhere", ["cannot read nowhere", "hint: name a folder with a kustomization.yaml"]),
         ("empty", ["has no kustomization.yaml and no manifests", "hint: name the folder of an overlay"]),
-        ("idle", ["idle has 1 objects and no workload among them", "hint: Deployments"]),
+        ("idle", ["idle has 1 objects and no workload among them", "hint: a contract describes Deployments"]),
         ("odd", ["all.yaml:", "error: "]),
         ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its folder"]),
         ("tree", ["tree contains overlays, but is not one itself", "hint: name one of them: "]),
