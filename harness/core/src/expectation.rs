@@ -131,7 +131,7 @@ pub const BACKS_UP: Expectation = Expectation {
 pub const HAS_MEMORY: Expectation = Expectation {
     id: "kubernetes.has-memory",
     says: "No container is OOM-killed",
-    reason: "The kernel kills such a container without notice, in the middle of its work",
+    reason: "The kernel kills such a container with SIGKILL, in the middle of its work",
     reference: "Kubernetes documentation, Resource Management for Pods and Containers",
     page: "concepts/configuration/manage-resources-containers/",
 };

@@ -1,5 +1,6 @@
 //! Findings: what checks observed, as data that reports turn into sentences. Free text is used only where nothing more
-//! structured exists: output of an API, a store or a program, an error, or the last observed state during a wait.
+//! structured exists: output of an API, a store or a program, an error, the last observed state during a wait, or the
+//! name and values of a compared property.
 
 mod not_observed;
 

@@ -262,4 +262,18 @@ mod tests {
         let other = CheckResult { finding: Finding::NoBackup, ..new };
         assert_eq!(counted_as(Some(&old), &other), other);
     }
+
+    #[test]
+    fn losses_that_were_recorded_as_text_are_the_same_losses() {
+        use crate::checkers::{Anomalies, Anomaly};
+        use crate::finding::Allowed;
+        use crate::item::Item;
+        let losses = |lost, what| {
+            let examples = Anomalies::of(&[Anomaly::Lost { what, acked_us: 1, found: None }]);
+            Finding::Losses { lost, acknowledged: 100, allowed: Allowed::Percent(1.0), examples }
+        };
+        let old = losses(2, Item::Recorded("key k".into()));
+        assert!(is_same(&old, &losses(2, Item::Key { key: "k".into() })));
+        assert!(!is_same(&old, &losses(3, Item::Key { key: "k".into() })));
+    }
 }
