@@ -51,7 +51,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet
       - run: sudo target/debug/gauntlet audit ${{ matrix.system }}
-  # The second Debian release that the README lists; tests run on the first.
+  # The newer of the Debian releases that the README lists. The other jobs run on Ubuntu.
   debian:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

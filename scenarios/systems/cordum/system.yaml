@@ -770,19 +770,19 @@ network:
     - from: [cordum-redis-cluster-init, cordum-redis-backup]
       to: [cordum-redis]
       ports: [16379]
-      reference: whether the jobs are among "all Cordum services" is not said
+      reference: whether the jobs are among "all Cordum services" is not specified
     - from: [cordum-nats-backup]
       to: [cordum-nats]
       ports: [6222, 8222]
-      reference: whether the jobs are among "all Cordum services" is not said
+      reference: whether the jobs are among "all Cordum services" is not specified
     - from: [cordum-redis-cluster-init, cordum-redis-backup]
       to: [cordum-nats]
       ports: [4222, 6222, 8222]
-      reference: whether the jobs are among "all Cordum services" is not said
+      reference: whether the jobs are among "all Cordum services" is not specified
     - from: [cordum-nats-backup]
       to: [cordum-redis]
       ports: [6379, 16379]
-      reference: whether the jobs are among "all Cordum services" is not said
+      reference: whether the jobs are among "all Cordum services" is not specified
 
 backups:
   - name: redis

@@ -391,7 +391,7 @@ network:
       to: [dns]
       ports: [53]
       protocols: [tcp]
-      reference: names must be resolved; whether over TCP too is not said
+      reference: names must be resolved; whether over TCP too is not specified
 
 # Clients of Gauntlet write to the database that stands for the guide's.
 stores:

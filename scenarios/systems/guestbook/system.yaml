@@ -135,7 +135,7 @@ objects:
     absent: true
     promise: inside
 
-# The tutorial has no limits.
+# The tutorial gives no time limits.
 endpoints:
   - {name: redis-leader, unavailableAtMost: 10s, promise: availability}
 objectives:

@@ -759,15 +759,15 @@ network:
     - from: [session-a, session-b]
       to: [volundr]
       ports: [8000]
-      reference: whether brokers call the API is not said
+      reference: whether brokers call the API is not specified
     - from: [volundr]
       to: [session-a, session-b]
       ports: [8081]
-      reference: whether the API calls brokers is not said
+      reference: whether the API calls brokers is not specified
     - from: [volundr]
       to: [cerbos]
       ports: [3592]
-      reference: Cerbos answers over HTTP, too, and which of the two the adapter uses is not said
+      reference: Cerbos answers over HTTP, too, and which of the two the adapter uses is not specified
 
 steadyState:
   within: 3m
