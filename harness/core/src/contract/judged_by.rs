@@ -116,7 +116,7 @@ fn judges_of_store(kind: &StoreKind) -> (&'static str, &'static str) {
     }
 }
 
-/// The scenario that tests an [expectation](expectation).
+/// The scenario that tests an [expectation].
 fn judge_of_expectation(id: &str) -> Option<&'static str> {
     let judges = [
         (expectation::ACCEPTED, "deployment.ready"),
