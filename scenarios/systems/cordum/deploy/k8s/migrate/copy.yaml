@@ -71,7 +71,8 @@ data:
       for attempt in 1 2 3 4 5; do
         # NetworkPolicies admit a new pod a moment after its start.
         names=$(nats stream ls --names) || { sleep 1; continue; }
-        if echo "$names" | grep -qx "$stream"; then nats stream rm "$stream" --force; fi
+        # The server removes the remains of a failed restore, but may not answer.
+        if echo "$names" | grep -qx "$stream"; then nats stream rm "$stream" --force || continue; fi
         if nats stream restore "/backup/migrate-nats/$stream" --replicas 3; then continue 2; fi
         # The server gives a failed restore up after 5 s, and then deletes the stream of that name, even a restored one.
         sleep 7
