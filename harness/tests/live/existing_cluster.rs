@@ -16,10 +16,14 @@ pub fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
     assert!(refused.stderr.contains("create   namespaces cordum"), "the plan is shown: {}", refused.stderr);
     assert!(refused.stderr.contains("hint: add --yes"), "{}", refused.stderr);
 
-    let objects = |plan: &str| plan.split_once(" objects: ")?.0.rsplit(' ').next()?.parse::<usize>().ok();
+    let objects = |plan: &str| {
+        let count = plan.split_once(" objects: ").and_then(|(before, _)| before.rsplit(' ').next()?.parse().ok());
+        count.unwrap_or_else(|| panic!("the plan counts no objects: {plan}"))
+    };
+    let alone: usize = objects(&refused.stderr);
     let upgrade = cluster.run("run", &["--from", "base", "--only", "release.upgrade"]);
     let migration = cluster.run("run", &["--from", "base", "--only", "release.migrate"]);
-    assert!(objects(&refused.stderr) < objects(&upgrade.stderr), "the previous release: {}", upgrade.stderr);
+    assert!(alone < objects(&upgrade.stderr), "the previous release: {}", upgrade.stderr);
     assert!(objects(&upgrade.stderr) < objects(&migration.stderr), "the steps: {}", migration.stderr);
 
     cluster.kubectl(&["create", "namespace", "cordum"]);
