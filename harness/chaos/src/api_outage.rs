@@ -86,9 +86,7 @@ impl Fault for ApiOutage {
             lifecycle.stop_scheduler().await?;
             let mut loss = KillPods::new(self.pods.clone());
             loss.act(fault_context).await?;
-            if let Proof::Missing(why) = loss.took_effect(fault_context).await {
-                return Err(Error::harness(why));
-            }
+            loss.gone(fault_context).await.map_err(|late| Error::harness(late.to_string()))?;
         }
         self.heartbeats = heartbeats(fault_context).await?;
         lifecycle.stop_api().await
@@ -99,7 +97,7 @@ impl Fault for ApiOutage {
         let what = "the API server to refuse connections";
         match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
             Ok(message) => Proof::Shown(Observed::ApiRefuses { message }),
-            Err(late) => Proof::Missing(late.to_string()),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 
@@ -111,7 +109,7 @@ impl Fault for ApiOutage {
         let _ = fault_context.cluster.access().retry_stats.take_summary();
         match back {
             Ok(()) => Proof::Shown(Observed::ApiBack),
-            Err(late) => Proof::Missing(late.to_string()),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }

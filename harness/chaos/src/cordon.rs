@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::nodes;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 
 /// Marks a node as unschedulable until healed.
 pub struct Cordon {
@@ -20,8 +20,8 @@ impl Cordon {
         let node = &self.node;
         match nodes::is_cordoned(fault_context.cluster.access(), node).await {
             Ok(is_set) if is_set == wanted => Proof::Shown(Observed::Unschedulable { node: node.clone(), is_set }),
-            Ok(cordoned) => Proof::Missing(format!("{node} has unschedulable={cordoned}")),
-            Err(error) => Proof::Missing(error.message),
+            Ok(is_set) => Proof::Missing(Unproven::instead(Observed::Unschedulable { node: node.clone(), is_set })),
+            Err(error) => Proof::Missing(error.into()),
         }
     }
 }

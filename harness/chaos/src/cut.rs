@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use serde::Deserialize;
 
 /// A file's name, size and digest, as read from the volume.
@@ -45,10 +45,10 @@ impl CutFile {
     async fn shown(
         &self,
         fault_context: &FaultContext,
-        judge: fn(&Content, &Content) -> Result<Observed, String>,
+        judge: fn(&Content, &Content) -> Result<Observed, Unproven>,
     ) -> Proof {
-        let Some(whole) = &self.whole else { return Proof::Missing("the undamaged file was never read".to_owned()) };
-        let now = self.read(fault_context).await.map_err(|error| error.message);
+        let Some(whole) = &self.whole else { return Proof::Missing(Unproven::NotRecorded) };
+        let now = self.read(fault_context).await.map_err(Unproven::from);
         now.and_then(|now| judge(whole, &now)).map_or_else(Proof::Missing, Proof::Shown)
     }
 }
@@ -76,28 +76,35 @@ impl Fault for CutFile {
     }
 }
 
-fn is_cut(whole: &Content, now: &Content) -> Result<Observed, String> {
+fn is_cut(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
     if now.file == whole.file && now.size < whole.size {
         return Ok(Observed::FileTruncated { file: now.file.clone(), size: now.size, of: whole.size });
     }
-    Err(format!("{} has {} bytes, {} had {}", now.file, now.size, whole.file, whole.size))
+    Err(unexpected(whole, now))
 }
 
-fn is_changed(whole: &Content, now: &Content) -> Result<Observed, String> {
+fn is_changed(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
     if now.file == whole.file && now.size == whole.size && now.digest != whole.digest {
         return Ok(Observed::FileCorrupted { file: now.file.clone(), size: now.size });
     }
-    Err(format!(
-        "{} has {} bytes and the digest {}, {} had {}",
-        now.file, now.size, now.digest, whole.file, whole.digest
-    ))
+    Err(unexpected(whole, now))
 }
 
-fn is_whole(whole: &Content, now: &Content) -> Result<Observed, String> {
+fn is_whole(whole: &Content, now: &Content) -> Result<Observed, Unproven> {
     if now == whole {
         return Ok(Observed::FileRestored { file: now.file.clone(), size: now.size });
     }
-    Err(format!("{} has {} bytes and differs from the original {}", now.file, now.size, whole.file))
+    Err(unexpected(whole, now))
+}
+
+fn unexpected(whole: &Content, now: &Content) -> Unproven {
+    Unproven::File {
+        file: now.file.clone(),
+        size: now.size,
+        original: whole.file.clone(),
+        original_size: whole.size,
+        is_same_content: now.digest == whole.digest,
+    }
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS, RELEASE};
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
@@ -158,7 +158,7 @@ pub struct InterruptedMigration {
     /// The Job to create, if a Job runs the migration.
     job: Option<Value>,
     /// The pod that was killed, or why none was.
-    killed: Result<PodId, String>,
+    killed: Result<PodId, Unproven>,
 }
 
 impl InterruptedMigration {
@@ -197,7 +197,7 @@ impl InterruptedMigration {
             }
             _ => return None,
         };
-        Some(Self { workload, migration, job, killed: Err("the migration was not started".to_owned()) })
+        Some(Self { workload, migration, job, killed: Err(Unproven::NotChecked) })
     }
 
     pub fn migration(&self) -> &DatabaseMigration {
@@ -284,7 +284,7 @@ impl Fault for InterruptedMigration {
         let pod = match found {
             Ok(pod) => pod,
             Err(late) => {
-                self.killed = Err(late.to_string());
+                self.killed = Err(late.into());
                 return Ok(());
             }
         };
@@ -296,7 +296,7 @@ impl Fault for InterruptedMigration {
         let half_done_for = start.elapsed().saturating_sub(Duration::from_millis(before_ms.into_inner()));
         self.killed = match half_done_for + DIES_WITHIN < PAUSE {
             true => Ok(pod),
-            false => Err(format!("{} may have finished its step before it was killed", pod.name)),
+            false => Err(Unproven::KilledTooLate { pod: pod.name }),
         };
         Ok(())
     }
@@ -311,9 +311,9 @@ impl Fault for InterruptedMigration {
             false => Ok(()),
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("the killed pod to be gone", SHOWS_WITHIN, progress, gone).await {
+        match fault_context.view.wait_for("the killed pod to be gone", SHOWS_WITHIN, progress, gone).await {
             Ok(()) => Proof::Shown(Observed::MigrationKilled { pod: pod.name.clone() }),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 
@@ -323,9 +323,9 @@ impl Fault for InterruptedMigration {
             left.map_or(Ok(()), |pod| Err(format!("{} is still there", pod.name_any())))
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
+        match fault_context.view.wait_for("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
             Ok(()) => Proof::Shown(Observed::ReleaseGone),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }

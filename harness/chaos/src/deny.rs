@@ -11,7 +11,7 @@ use gauntlet_cluster::probe::{self, Target};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_core::matrix::Seen;
 use gauntlet_core::matrix::judge::Enforcement;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::PostParams;
@@ -69,22 +69,26 @@ impl Canary {
             let began = Instant::now();
             let seen = match self.ask(fault_context).await {
                 Ok(seen) => seen,
-                Err(error) => return Ok(Proof::Missing(error.message)),
+                Err(error) => return Ok(Proof::Missing(error.into())),
             };
             let mut tries = tries.lock().unwrap_or_else(PoisonError::into_inner);
             tries.push(Try { began, seen });
-            let seen: Vec<Seen> = tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect();
             if agreed(&tries, wanted).is_none() {
-                return Err(seen.iter().map(Seen::to_string).collect::<Vec<String>>().join(", "));
+                return Err(last_results(&tries).iter().map(Seen::to_string).collect::<Vec<String>>().join(", "));
             }
-            let (pod, target) = (self.pod.clone(), self.target.to_string());
-            Ok(Proof::Shown(Observed::Canary { pod, target, seen, has_policy }))
+            Ok(Proof::Shown(self.observed(&tries, has_policy)))
         };
         let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
         let path = format!("{} → {} {policy}", self.pod, self.target);
         let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
-        let proof = polled.unwrap_or_else(|late| Proof::Missing(format!("{path}; last seen: {}", late.last_seen)));
-        (proof, tries.into_inner().unwrap_or_else(PoisonError::into_inner))
+        let tries = tries.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let proof = polled.unwrap_or_else(|_| Proof::Missing(Unproven::instead(self.observed(&tries, has_policy))));
+        (proof, tries)
+    }
+
+    fn observed(&self, tries: &[Try], has_policy: bool) -> Observed {
+        let (pod, target) = (self.pod.clone(), self.target.to_string());
+        Observed::Canary { pod, target, seen: last_results(tries), has_policy }
     }
 }
 
@@ -93,6 +97,11 @@ impl Canary {
 struct Try {
     began: Instant,
     seen: Seen,
+}
+
+/// The results of up to `AGREE` last attempts.
+fn last_results(tries: &[Try]) -> Vec<Seen> {
+    tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect()
 }
 
 /// The last `AGREE` attempts, if all of them satisfy `wanted`.

@@ -4,7 +4,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -41,17 +41,17 @@ impl HoldContainer {
     }
 
     /// Whether the victim's running replacement is paused. `None` if there is no replacement.
-    async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, String> {
+    async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Unproven> {
         let victim = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
         if !now.is_some_and(|now| is_running(&now) && now.container_id != victim.container_id) {
             return Ok(None);
         }
-        self.is_paused(fault_context).await.map(Some).map_err(|error| error.message)
+        self.is_paused(fault_context).await.map(Some).map_err(Unproven::from)
     }
 
-    fn victim(&self) -> Result<&ContainerStatus, String> {
-        self.victim.as_ref().ok_or_else(|| "the container was not running before the kill".to_owned())
+    fn victim(&self) -> Result<&ContainerStatus, Unproven> {
+        self.victim.as_ref().ok_or(Unproven::NotRecorded)
     }
 
     /// Waits until `condition` holds for the victim's status and the container's current status.
@@ -60,28 +60,28 @@ impl HoldContainer {
         fault_context: &FaultContext,
         what: &str,
         condition: fn(&ContainerStatus, &ContainerStatus) -> Result<T, String>,
-    ) -> Result<T, String> {
+    ) -> Result<T, Unproven> {
         let victim = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
-        let seen = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), |snapshot| {
+        let seen = fault_context.view.wait_for(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), |snapshot| {
             condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
         });
-        seen.await.map_err(|error| error.message)
+        seen.await.map_err(Unproven::from)
     }
 
-    async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         self.shows(fault_context, "be dead", death_of).await?;
         let paused = self.is_successor_paused(fault_context).await?;
         if paused == Some(false) {
-            return Err("a replacement container is running".to_owned());
+            return Err(Unproven::Successor { container: self.container.clone(), is_paused: false });
         }
         Ok(Observed::ContainerKilled { container: self.container.clone(), is_successor_paused: paused.is_some() })
     }
 
-    async fn runs_again(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn runs_again(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         let restarts = self.shows(fault_context, "run again", return_of).await?;
         if self.is_successor_paused(fault_context).await? == Some(true) {
-            return Err("it was started again, and is paused".to_owned());
+            return Err(Unproven::Successor { container: self.container.clone(), is_paused: true });
         }
         Ok(Observed::ContainerRuns { container: self.container.clone(), restarts })
     }

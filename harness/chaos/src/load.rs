@@ -125,7 +125,7 @@ impl Fault for LoadPods {
         };
         match poll_until(fault_context.progress.as_ref(), &what, SHOWS_WITHIN, look).await {
             Ok(percent) => Proof::Shown(Observed::CpuUsed { autoscaler: self.autoscaler.clone(), percent }),
-            Err(late) => Proof::Missing(late.to_string()),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 
@@ -138,9 +138,9 @@ impl Fault for LoadPods {
             count => Err(format!("it has {count}")),
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until(&what, GONE_WITHIN, progress, is_back).await {
+        match fault_context.view.wait_for(&what, GONE_WITHIN, progress, is_back).await {
             Ok(()) => Proof::Shown(Observed::ReplicasRestored { workload: name.clone(), replicas: *replicas }),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }

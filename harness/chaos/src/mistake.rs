@@ -12,7 +12,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::{apply, jobs};
 use gauntlet_core::contract::troubleshooting::{Cause, CauseKind};
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::batch::v1::Job;
@@ -214,16 +214,16 @@ impl Fault for Mistake {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match self.changed.values(fault_context.cluster.access(), &self.wrong).await {
             Ok(now) if now != self.before => Proof::Shown(Observed::FieldsChanged),
-            Ok(_) => Proof::Missing("the object has the values that it had before".to_owned()),
-            Err(error) => Proof::Missing(error.message),
+            Ok(_) => Proof::Missing(Unproven::Fields { are_as_before: true }),
+            Err(error) => Proof::Missing(error.into()),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         match self.changed.values(fault_context.cluster.access(), &self.wrong).await {
             Ok(now) if now == self.before => Proof::Shown(Observed::FieldsRestored),
-            Ok(_) => Proof::Missing("the object does not have the values that it had before".to_owned()),
-            Err(error) => Proof::Missing(error.message),
+            Ok(_) => Proof::Missing(Unproven::Fields { are_as_before: false }),
+            Err(error) => Proof::Missing(error.into()),
         }
     }
 }

@@ -16,7 +16,7 @@ use gauntlet_cluster::traffic::{Dialled, Effect, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::duration::micros;
 use gauntlet_core::proof::NodeContainers;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -96,23 +96,22 @@ impl NodeOutage {
             .collect()
     }
 
-    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, String> {
+    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {
         let connections = connections(&before.paths)?;
-        let read = async || self.heartbeats(fault_context).await.map_err(|error| error.message);
         // A renewal that was in flight when the outage began does not count.
-        let last = read().await?;
+        let last = self.heartbeats(fault_context).await?;
         dialling::silent(fault_context, &before.paths).await?;
         // Twice the longest renewal interval of a healthy node.
         let silence = before.heartbeats.iter().map(|heartbeat| heartbeat.due_every * 2).max().unwrap_or_default();
         tokio::time::sleep(silence).await;
-        let now = read().await?;
-        if let Some((node, renewed)) = self.renewed(&last, &now).first() {
-            return Err(format!("the lease of {node} was renewed at {renewed}"));
+        let now = self.heartbeats(fault_context).await?;
+        if let Some(&(node, at)) = self.renewed(&last, &now).first() {
+            return Err(Unproven::LeaseRenewed { node: node.to_owned(), at: at.to_owned() });
         }
         Ok(Observed::NodesOut { nodes: self.nodes.clone(), us: micros(silence), connections })
     }
 
-    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, String> {
+    async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {
         let until = Instant::now() + BACK_WITHIN;
         let names = self.nodes.join(" and ");
         let look = async || self.returned(fault_context, before).await;
@@ -124,11 +123,11 @@ impl NodeOutage {
                 Ok(Observed::NodesBack { nodes: self.nodes.clone(), containers })
             }
             Err(late) => {
-                let (why, now) = (late.last_seen, containers(&fault_context.view.snapshot(), &self.nodes));
+                let now = containers(&fault_context.view.snapshot(), &self.nodes);
                 // If some containers on the node restart and others do not, the scenario judges that.
                 match self.outage == Outage::Stop && any_restarted(&before.containers, &now) {
-                    true => Ok(Observed::NodesStartContainers { nodes: self.nodes.clone(), last_seen: why }),
-                    false => Err(format!("{names} is not back: {why}")),
+                    true => Ok(Observed::NodesStartContainers { nodes: self.nodes.clone(), last_seen: late.last_seen }),
+                    false => Err(late.into()),
                 }
             }
         }
@@ -187,14 +186,14 @@ impl Fault for NodeOutage {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_out(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing("the node's state was not recorded before the fault".to_owned()),
+            None => Proof::Missing(Unproven::NotRecorded),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
             Some(before) => self.is_back(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
-            None => Proof::Missing("the node's state was not recorded before the fault".to_owned()),
+            None => Proof::Missing(Unproven::NotRecorded),
         }
     }
 }

@@ -3,12 +3,14 @@
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
 use gauntlet_cluster::traffic::{Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::proof::Connections;
+use gauntlet_core::duration::micros;
+use gauntlet_core::proof::{Connections, Unproven};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The maximum number of source pods per node.
 const SOURCES: usize = 2;
@@ -34,6 +36,18 @@ pub(crate) enum Target {
     Address(IpAddr),
 }
 
+impl Path {
+    fn connections(&self) -> Connections {
+        let (from, to) = (format!("{}/{}", self.namespace, self.pod), self.to.to_string());
+        Connections { paths: 1, from, to, port: self.port }
+    }
+
+    /// This path is answered despite a fault; `within` that time, where the fault is a delay.
+    pub(crate) fn still_answered(&self, within: Option<Duration>) -> Unproven {
+        Unproven::StillAnswered { connections: self.connections(), within_us: within.map(micros) }
+    }
+}
+
 impl fmt::Display for Path {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { namespace, pod, to, port } = self;
@@ -54,10 +68,9 @@ impl fmt::Display for Target {
 ///
 /// # Errors
 /// There are no such paths, so nothing can be proven.
-pub(crate) fn connections(paths: &[Path]) -> Result<Connections, String> {
-    let first = paths.first().ok_or("no connection was answered before the fault, so silence shows nothing")?;
-    let (from, to) = (format!("{}/{}", first.namespace, first.pod), first.to.to_string());
-    Ok(Connections { paths: paths.len(), from, to, port: first.port })
+pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Unproven> {
+    let first = paths.first().ok_or(Unproven::NoAnswerBefore { within_us: None })?;
+    Ok(Connections { paths: paths.len(), ..first.connections() })
 }
 
 /// The connections that the fault should disturb: from every pod on one side to every target on the other.

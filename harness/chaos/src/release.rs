@@ -227,9 +227,9 @@ impl Fault for FailingRelease {
         };
         let is_out = |snapshot: &Snapshot| self.releases.iter().try_for_each(|release| release.is_rolled_out(snapshot));
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until(what, shows_within(self.defect), progress, is_out).await {
+        match fault_context.view.wait_for(what, shows_within(self.defect), progress, is_out).await {
             Ok(()) => Proof::Shown(shown),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 
@@ -241,11 +241,11 @@ impl Fault for FailingRelease {
         let progress = fault_context.progress.as_ref();
         match fault_context
             .view
-            .until("pods of the release to be deleted", shows_within(self.defect), progress, gone)
+            .wait_for("pods of the release to be deleted", shows_within(self.defect), progress, gone)
             .await
         {
             Ok(()) => Proof::Shown(Observed::ReleaseGone),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }

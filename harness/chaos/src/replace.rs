@@ -6,6 +6,7 @@ use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Error, Observed, Proof};
@@ -96,9 +97,9 @@ impl Fault for RollingRestart {
             }
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("controllers to begin the restart", SHOWS_WITHIN, progress, waiting).await {
+        match fault_context.view.wait_for("controllers to begin the restart", SHOWS_WITHIN, progress, waiting).await {
             Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.workloads.len() }),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 
@@ -131,6 +132,19 @@ impl KillPods {
     pub fn new(pods: Vec<PodId>) -> Self {
         Self { pods }
     }
+
+    /// Waits until the deleted pods are gone.
+    pub(crate) async fn gone(&self, fault_context: &FaultContext) -> Result<(), TimedOut<String>> {
+        let gone = |snapshot: &Snapshot| {
+            let is_there = |pod: &&PodId| snapshot.pods.iter().any(|other| PodId::of(other) == **pod);
+            match self.pods.iter().find(is_there) {
+                Some(pod) => Err(format!("{} is still there", pod.name)),
+                None => Ok(()),
+            }
+        };
+        let progress = fault_context.progress.as_ref();
+        fault_context.view.wait_for("the deleted pods to be gone", SHOWS_WITHIN, progress, gone).await
+    }
 }
 
 #[async_trait]
@@ -156,17 +170,9 @@ impl Fault for KillPods {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let gone = |snapshot: &Snapshot| {
-            let is_there = |pod: &&PodId| snapshot.pods.iter().any(|other| PodId::of(other) == **pod);
-            match self.pods.iter().find(is_there) {
-                Some(pod) => Err(format!("{} is still there", pod.name)),
-                None => Ok(()),
-            }
-        };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("the deleted pods to be gone", SHOWS_WITHIN, progress, gone).await {
+        match self.gone(fault_context).await {
             Ok(()) => Proof::Shown(Observed::PodsGone { gone: self.pods.len(), of: self.pods.len() }),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 

@@ -14,7 +14,7 @@ use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::traffic::{Counters, Effect};
 use gauntlet_core::duration::micros;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -48,29 +48,31 @@ impl ShapeNode {
     }
 
     /// The node's counters; `None` if its traffic is not shaped.
-    async fn counted(&self, fault_context: &FaultContext) -> Result<Option<Counters>, String> {
+    async fn counted(&self, fault_context: &FaultContext) -> Result<Option<Counters>, Unproven> {
         let counters = async { fault_context.cluster.node_network()?.counters(&self.node).await };
-        counters.await.map_err(|error| error.message)
+        counters.await.map_err(Unproven::from)
     }
 
-    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, String> {
-        self.counted(fault_context).await?.ok_or_else(|| format!("the traffic of {} is not shaped", self.node))
+    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
+        self.counted(fault_context)
+            .await?
+            .ok_or_else(|| Unproven::Shaping { node: self.node.clone(), is_shaped: false })
     }
 
-    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Observed, String> {
+    async fn is_late(&self, fault_context: &FaultContext, soon: Duration) -> Result<Observed, Unproven> {
         let connections = connections(&self.paths)?;
         if let Some(path) = dialling::answered_within(fault_context, self.paths.clone(), soon).await.first() {
-            return Err(format!("{path} is still answered within {} ms", soon.as_millis()));
+            return Err(path.still_answered(Some(soon)));
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
-            0 => Err(format!("{} has delayed nothing", self.node)),
+            0 => Err(Unproven::NothingDelayed { of: counters.seen }),
             packets => Ok(Observed::Delayed { connections, us: micros(soon), packets }),
         }
     }
 
-    async fn loses(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn loses(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         let mut seen = 0;
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
@@ -80,15 +82,15 @@ impl ShapeNode {
             }
             seen = counters.seen;
         }
-        Err(format!("of {seen} packets of {} none was lost", self.node))
+        Err(Unproven::instead(Observed::PacketsDropped { dropped: 0, of: seen }))
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         let connections = connections(&self.paths)?;
         let until = Instant::now() + FLOWS_WITHIN;
         // Connections can succeed despite loss or delay, so check the node itself.
         if self.counted(fault_context).await?.is_some() {
-            return Err(format!("the traffic of {} is still shaped", self.node));
+            return Err(Unproven::Shaping { node: self.node.clone(), is_shaped: true });
         }
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         let Some(soon) = self.soon() else { return Ok(Observed::Answered { connections, within_us: None }) };
@@ -100,7 +102,7 @@ impl ShapeNode {
             }
         };
         let left = until.saturating_duration_since(Instant::now());
-        poll_until(&Logged, "the delay to end", left, are_fast).await.map_err(|late| late.last_seen)?;
+        poll_until(&Logged, "the delay to end", left, are_fast).await?;
         Ok(Observed::Answered { connections, within_us: Some(micros(soon)) })
     }
 }
@@ -122,8 +124,7 @@ impl Fault for ShapeNode {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.paths.is_empty() {
-            let why = "no pod on the node responded quickly to another node before the fault, so it cannot be proven";
-            return Proof::Missing(why.to_owned());
+            return Proof::Missing(Unproven::NoAnswerBefore { within_us: self.soon().map(micros) });
         }
         let shown = match self.soon() {
             Some(soon) => self.is_late(fault_context, soon).await,

@@ -11,7 +11,7 @@ use crate::paths::{Path, connections, paths};
 use async_trait::async_trait;
 use gauntlet_cluster::traffic::{Counters, Effect, Party, TrafficFault};
 use gauntlet_core::duration::micros;
-use gauntlet_core::{Capability, Error, Observed, Proof};
+use gauntlet_core::{Capability, Error, Observed, Proof, Unproven};
 use std::time::{Duration, Instant};
 
 /// How long traffic may take to recover after healing.
@@ -59,7 +59,7 @@ impl DisturbTraffic {
         self
     }
 
-    async fn effect(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn effect(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         let connections = connections(&self.paths)?;
         match self.fault.effect {
             Effect::Cut => {
@@ -78,14 +78,14 @@ impl DisturbTraffic {
         }
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, String> {
+    async fn flows(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
         let connections = connections(&self.paths)?;
         dialling::reconnected(fault_context, self.paths.clone(), FLOWS_WITHIN).await?;
         Ok(Observed::Answered { connections, within_us: None })
     }
 
     /// Generates traffic until packets are dropped.
-    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, String> {
+    async fn degrades(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
         for _ in 0..TRIES {
             dialling::dial_all(fault_context, &self.paths, dialling::ANSWERS_WITHIN).await;
             if let Ok(counters) = self.dropping(fault_context).await {
@@ -97,31 +97,31 @@ impl DisturbTraffic {
 
     /// Checks that each connection takes at least the delay of its first packet or the reply. Returns the number of
     /// delayed packets.
-    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, String> {
+    async fn delays(&self, fault_context: &FaultContext, shortest: Duration) -> Result<u64, Unproven> {
         for path in &self.paths {
             let start = Instant::now();
             dialling::dial_all(fault_context, std::slice::from_ref(path), dialling::ANSWERS_WITHIN).await;
             if start.elapsed() < shortest {
-                return Err(format!("{path} is answered in less than {} ms", shortest.as_millis()));
+                return Err(path.still_answered(Some(shortest)));
             }
         }
         let counters = self.counters(fault_context).await?;
         match counters.delayed {
-            0 => Err(format!("of {} packets none was delayed", counters.seen)),
+            0 => Err(Unproven::NothingDelayed { of: counters.seen }),
             delayed => Ok(delayed),
         }
     }
 
-    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, String> {
+    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
         let counters = async { fault_context.cluster.traffic()?.counters(&self.id).await };
-        counters.await.map_err(|error| error.message)
+        counters.await.map_err(Unproven::from)
     }
 
     /// The counters, or an error if no packet was dropped.
-    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, String> {
+    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, Unproven> {
         let counters = self.counters(fault_context).await?;
         match counters.dropped {
-            0 => Err(format!("of {} packets none was dropped", counters.seen)),
+            0 => Err(Unproven::instead(Observed::PacketsDropped { dropped: 0, of: counters.seen })),
             _ => Ok(counters),
         }
     }

@@ -10,7 +10,7 @@ use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::apply;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use kube::Api;
 use kube::core::PartialObjectMeta;
@@ -75,7 +75,7 @@ impl Fault for Upgrade {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.changed.is_empty() {
-            return Proof::Missing("the release changes no workload".to_owned());
+            return Proof::Missing(Unproven::NoWorkloadChanged);
         }
         let waiting = |snapshot: &Snapshot| {
             let is_begun = |(workload, wanted): &&(Workload, i64)| {
@@ -85,9 +85,9 @@ impl Fault for Upgrade {
             behind.map_or(Ok(()), |(workload, _)| Err(format!("not yet for {}", workload.name)))
         };
         let progress = fault_context.progress.as_ref();
-        match fault_context.view.until("controllers to begin the release", SHOWS_WITHIN, progress, waiting).await {
+        match fault_context.view.wait_for("controllers to begin the release", SHOWS_WITHIN, progress, waiting).await {
             Ok(()) => Proof::Shown(Observed::RolloutBegun { workloads: self.changed.len() }),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -52,10 +52,10 @@ impl LoseVolumes {
         fault_context: &FaultContext,
         what: &str,
         is_so: fn(&str, Option<&(String, String)>) -> bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Unproven> {
         let look = async || self.are_all(fault_context, is_so).await;
         let waited = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, look).await;
-        waited.map_err(|late| late.to_string())
+        waited.map_err(Unproven::from)
     }
 
     async fn are_all(
@@ -109,7 +109,7 @@ impl Fault for LoseVolumes {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         if self.lost.is_empty() {
-            return Proof::Missing(format!("the pods of {} had no claims to lose", self.stateful_set));
+            return Proof::Missing(Unproven::NoClaims { stateful_set: self.stateful_set.clone() });
         }
         let gone = |uid: &str, now: Option<&(String, String)>| now.is_none_or(|(other, _)| other != uid);
         match self.claims(fault_context, "the claims to be gone", gone).await {
@@ -125,8 +125,9 @@ impl Fault for LoseVolumes {
             let enough = i32::try_from(running).is_ok_and(|running| running >= self.replicas);
             if enough { Ok(()) } else { Err(format!("{running} run")) }
         };
-        if let Err(error) = fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), run).await {
-            return Proof::Missing(error.message);
+        let progress = fault_context.progress.as_ref();
+        if let Err(late) = fault_context.view.wait_for(&what, SHOWS_WITHIN, progress, run).await {
+            return Proof::Missing(late.into());
         }
         let anew =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");

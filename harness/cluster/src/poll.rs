@@ -1,8 +1,8 @@
 //! Polling, until the caller's deadline, for conditions that cannot be watched.
 
 use crate::progress::{Progress, Waiting};
-use gauntlet_core::Finding;
 use gauntlet_core::duration::micros;
+use gauntlet_core::{Finding, Unproven};
 use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -17,7 +17,8 @@ pub struct TimedOut<E> {
     pub after: Duration,
     /// The last observed state.
     pub last_seen: E,
-    message: String,
+    pub(crate) awaited: String,
+    pub(crate) message: String,
 }
 
 impl<E: Display> TimedOut<E> {
@@ -25,6 +26,12 @@ impl<E: Display> TimedOut<E> {
     pub fn finding(&self, limit: Option<Duration>) -> Finding {
         let last_seen = Some(self.last_seen.to_string());
         Finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen }
+    }
+}
+
+impl<E: Display> From<TimedOut<E>> for Unproven {
+    fn from(late: TimedOut<E>) -> Self {
+        Self::TimedOut { awaited: late.awaited, after_us: micros(late.after), last_seen: late.last_seen.to_string() }
     }
 }
 
@@ -96,7 +103,7 @@ where
         };
         waiting.seen(&last_seen.to_string());
         if Instant::now() >= waiting.until() {
-            return Err(TimedOut { after: within, last_seen, message: waiting.gave_up() });
+            return Err(waiting.timed_out(last_seen));
         }
         sleep(match pace {
             Pace::BackOff => pause(began.elapsed(), waiting.until().saturating_duration_since(Instant::now())),
@@ -129,6 +136,8 @@ mod tests {
         let never = async || Err::<(), _>("nothing");
         let late = poll_until(&Quiet, "it", Duration::ZERO, never).await.unwrap_err();
         assert_eq!((late.last_seen, late.to_string().as_str()), ("nothing", "waited 0ms for it; last seen: nothing"));
+        let reason = Unproven::TimedOut { awaited: "it".into(), after_us: 0, last_seen: "nothing".into() };
+        assert_eq!(Unproven::from(late), reason);
     }
 
     #[test]

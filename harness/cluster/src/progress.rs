@@ -1,5 +1,6 @@
 //! Progress reporting for waits. This crate's operations report through it and do not depend on the report format.
 
+use crate::poll::TimedOut;
 use gauntlet_core::timeline::Action;
 use std::time::{Duration, Instant};
 
@@ -70,13 +71,24 @@ impl<'a> Waiting<'a> {
         tokio::time::Instant::from_std(self.started + self.deadline)
     }
 
+    /// The last reported status.
+    pub(crate) fn last_seen(&self) -> &str {
+        self.reported.as_ref().map_or("nothing yet", |(reported, _)| reported)
+    }
+
+    /// Ends the wait as timed out.
+    pub(crate) fn timed_out<E>(self, last_seen: E) -> TimedOut<E> {
+        let message = self.gave_up();
+        TimedOut { after: self.deadline, last_seen, awaited: self.what, message }
+    }
+
     /// The timeout message: what was awaited, for how long, and the last status.
     pub fn gave_up(&self) -> String {
         format!(
             "waited {} for {}; last seen: {}",
             gauntlet_core::duration::HumanDuration(self.deadline),
             self.what,
-            self.reported.as_ref().map_or("nothing yet", |(reported, _)| reported)
+            self.last_seen()
         )
     }
 }

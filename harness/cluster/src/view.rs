@@ -1,6 +1,7 @@
 //! The live state of a cluster: kept up to date by watches, waited on by conditions over it.
 
 use crate::access::{Access, error_message};
+use crate::poll::TimedOut;
 use crate::progress::{Progress, Waiting};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -139,24 +140,40 @@ impl View {
         what: &str,
         deadline: Duration,
         progress: &dyn Progress,
-        mut condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
+        condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
     ) -> Result<T, Error> {
-        let mut value = None;
-        let mut is_met = |snapshot: &Snapshot| condition(snapshot).map(|found| value = Some(found));
-        self.until_met(what, deadline, progress, &mut is_met).await?;
-        value.ok_or_else(|| Error::harness(format!("waiting for {what} gave no result")))
+        self.wait_for(what, deadline, progress, condition).await.map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// Compiled once, and not with every condition.
-    fn until_met<'a>(
-        &'a self,
-        what: &'a str,
+    /// Like [`Self::until`], for callers that record the timeout as a result.
+    ///
+    /// # Errors
+    /// The deadline passed.
+    pub async fn wait_for<T: Send>(
+        &self,
+        what: &str,
         deadline: Duration,
-        progress: &'a dyn Progress,
+        progress: &dyn Progress,
+        mut condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
+    ) -> Result<T, TimedOut<String>> {
+        let mut waiting = Waiting::start(what, deadline, progress);
+        let mut value = None;
+        let mut is_met = |snapshot: &Snapshot| condition(snapshot).map(|found| value = Some(found));
+        self.watch_until(&mut waiting, deadline, &mut is_met).await;
+        value.ok_or_else(|| {
+            let last_seen = waiting.last_seen().to_owned();
+            waiting.timed_out(last_seen)
+        })
+    }
+
+    /// Returns when `is_met` succeeds or the deadline passes. Compiled once, and not with every condition.
+    fn watch_until<'a>(
+        &'a self,
+        waiting: &'a mut Waiting<'_>,
+        deadline: Duration,
         is_met: &'a mut (dyn FnMut(&Snapshot) -> Result<(), String> + Send),
-    ) -> BoxFuture<'a, Result<(), Error>> {
+    ) -> BoxFuture<'a, ()> {
         let work = async move {
-            let mut waiting = Waiting::start(what, deadline, progress);
             let mut changes = self.changes();
             let met = async {
                 self.complete().await;
@@ -171,10 +188,7 @@ impl View {
                 }
             };
             let until = tokio::time::Instant::now() + deadline;
-            match tokio::time::timeout_at(until, met).await {
-                Ok(()) => Ok(()),
-                Err(_) => Err(Error::harness(waiting.gave_up())),
-            }
+            let _ = tokio::time::timeout_at(until, met).await;
         };
         work.boxed()
     }

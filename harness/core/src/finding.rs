@@ -15,7 +15,7 @@ use crate::history::OperationGroup;
 use crate::ingress::{IngressMistake, NoSilence};
 use crate::lint::{LimitedUse, MistakeKind};
 use crate::matrix::Cell;
-use crate::proof::Observed;
+use crate::proof::{Observed, Unproven};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -419,6 +419,10 @@ pub enum Finding {
     /// Shows that the control was clean, where there is no client history.
     Observed {
         observed: Box<Observed>,
+    },
+    /// Why the control could not be shown to be clean.
+    Unproven {
+        reason: Box<Unproven>,
     },
     /// Why the check could not reach a conclusion.
     NotObserved {

@@ -86,7 +86,7 @@ pub use error::Error;
 pub use event::{Event, Record};
 pub use fault::FaultDescription;
 pub use finding::Finding;
-pub use proof::{Observed, Proof};
+pub use proof::{Observed, Proof, Unproven};
 pub use redact::Redactor;
 pub use run::{ExitCode, RunId};
 pub use scenario::{Info, Selection};

@@ -1,6 +1,10 @@
 //! Proofs that a fault took effect, that it was healed, or that the control was clean: data that reports turn into
 //! sentences.
 
+mod unproven;
+
+pub use unproven::Unproven;
+
 use crate::matrix::Seen;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,14 +14,13 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 pub enum Proof {
     Shown(Observed),
-    /// An error, or the state observed instead.
-    Missing(String),
+    Missing(Unproven),
 }
 
 impl Proof {
     /// The initial state of every proof: not checked yet.
     pub fn not_looked_at() -> Self {
-        Self::Missing("never checked".to_owned())
+        Self::Missing(Unproven::NotChecked)
     }
 
     pub fn is_shown(&self) -> bool {
@@ -161,6 +164,23 @@ mod tests {
         ] {
             let proof: Proof = serde_json::from_value(recorded.clone()).unwrap();
             assert_eq!(proof, Proof::Shown(expected));
+            assert_eq!(json!(proof), recorded);
+        }
+    }
+
+    #[test]
+    fn a_missing_proof_is_recorded_as_data_and_the_sentences_of_older_runs_are_read() {
+        for (recorded, expected) in [
+            (json!({"missing": {"kind": "not-checked"}}), Unproven::NotChecked),
+            (json!({"missing": {"kind": "no-answer-before"}}), Unproven::NoAnswerBefore { within_us: None }),
+            (
+                json!({"missing": {"kind": "instead", "observed": {"kind": "pods-gone", "gone": 0, "of": 2}}}),
+                Unproven::instead(Observed::PodsGone { gone: 0, of: 2 }),
+            ),
+            (json!({"missing": "never checked"}), Unproven::Recorded("never checked".to_owned())),
+        ] {
+            let proof: Proof = serde_json::from_value(recorded.clone()).unwrap();
+            assert_eq!(proof, Proof::Missing(expected));
             assert_eq!(json!(proof), recorded);
         }
     }

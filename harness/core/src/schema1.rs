@@ -9,7 +9,7 @@ use crate::finding::Finding;
 use crate::history::OperationGroup;
 use crate::matrix::{ConnectionEnd, Effect, PolicyEffect};
 use crate::names;
-use crate::proof::Proof;
+use crate::proof::{Proof, Unproven};
 use crate::timeline::Action;
 use crate::verdict::{Control, FaultId, FaultRecord, Observations, Reason, Verdict};
 use serde::Deserialize;
@@ -487,7 +487,7 @@ fn fault_id(number: usize) -> FaultId {
 fn fault(number: usize, old: OldFault) -> FaultRecord {
     let control = match old.control {
         // What histories said began so, after the client's name.
-        Proof::Missing(detail) if detail.contains(" without the fault: ") => {
+        Proof::Missing(Unproven::Recorded(detail)) if detail.contains(" without the fault: ") => {
             let client = detail.split(' ').next().map(str::to_owned);
             Control::NotClean { client, finding: recorded(String::new(), detail, None, None) }
         }

@@ -8,7 +8,7 @@ use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
 use crate::fault::FaultDescription;
 use crate::finding::{Finding, NotObserved};
-use crate::proof::{Observed, Proof};
+use crate::proof::{Observed, Proof, Unproven};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -42,7 +42,12 @@ impl From<Proof> for Control {
         match proof {
             Proof::Shown(Observed::Recorded(text)) => Self::Clean { finding: Finding::message(text) },
             Proof::Shown(observed) => Self::Clean { finding: Finding::Observed { observed: Box::new(observed) } },
-            Proof::Missing(why) => Self::NotClean { client: None, finding: Finding::message(why) },
+            Proof::Missing(Unproven::Recorded(text)) => {
+                Self::NotClean { client: None, finding: Finding::message(text) }
+            }
+            Proof::Missing(reason) => {
+                Self::NotClean { client: None, finding: Finding::Unproven { reason: Box::new(reason) } }
+            }
         }
     }
 }

@@ -170,3 +170,14 @@ fn errors_outweigh_whatever_was_seen() {
     assert_eq!(observations.judge_with(errors).word(), "inconclusive");
     assert_eq!(observations.judge_with(vec![]).word(), "passed");
 }
+
+#[test]
+fn a_control_keeps_the_reason_of_a_missing_proof() {
+    let stalled = crate::Unproven::ClientsStalled { operations: 50, is_after_backup: false };
+    for (reason, finding) in [
+        (stalled.clone(), Finding::Unproven { reason: Box::new(stalled) }),
+        (crate::Unproven::Recorded("no answer".to_owned()), Finding::message("no answer")),
+    ] {
+        assert_eq!(Control::from(Proof::Missing(reason)), Control::NotClean { client: None, finding });
+    }
+}

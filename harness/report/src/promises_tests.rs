@@ -70,7 +70,7 @@ fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
 #[test]
 fn a_promise_does_not_hold_after_an_unproven_fault() {
     let mut seen = observations(Outcome::Held);
-    seen.faults[0].effect = gauntlet_core::Proof::Missing("not seen".into());
+    seen.faults[0].effect = gauntlet_core::Proof::not_looked_at();
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
     assert_eq!(word_and_reason(&run), ("not judged", "inconclusive in a".to_owned()));
 }

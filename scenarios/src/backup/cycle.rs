@@ -14,7 +14,7 @@ use gauntlet_core::checks::CheckInput;
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::contract::store::Backup;
 use gauntlet_core::event::Phase;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, names};
+use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Outcome, Proof, Situation, Unproven, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
@@ -152,7 +152,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         let histories = fleet.finish().await?;
         let load = match worked {
             true => checks::control(ctx, &histories),
-            false => Proof::Missing("not every client kept working after the backup".to_owned()).into(),
+            false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: true }).into(),
         };
         let control = if load.is_clean() { unchanged(self.dataset, before).await.unwrap_or(load) } else { load };
         let time = self.check_taken(ended.as_ref()).await?;
@@ -251,7 +251,7 @@ fn judged(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, 
 /// Compares the data before any loss; `None` if it is unchanged.
 async fn unchanged<K: TestDataset>(dataset: &K, before: &K::Dump) -> Option<Control> {
     match dataset.dump().await {
-        Err(why) => Some(Proof::Missing(why).into()),
+        Err(text) => Some(Proof::Missing(Unproven::Message { text }).into()),
         Ok(now) => {
             let comparison = dataset.compared(before.clone(), now).compare();
             let finding = Finding::Dataset(comparison.clone());

@@ -58,6 +58,6 @@ impl<K: TestDataset> Wipe<'_, K> {
     async fn shown(&self, fault_context: &FaultContext, what: &str, wanted: StoreState) -> Proof {
         let look = async || self.look(wanted).await;
         let shown = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, look).await;
-        shown.map_or_else(|late| Proof::Missing(late.to_string()), Proof::Shown)
+        shown.map_or_else(|late| Proof::Missing(late.into()), Proof::Shown)
     }
 }

@@ -18,7 +18,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue, applied_folder};
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, Error, Finding, Observed, Proof, Subject, names};
+use gauntlet_core::{Check, Error, Finding, Observed, Proof, Subject, Unproven, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
@@ -214,7 +214,11 @@ impl<'a> Commands<'a> {
         }
         let release = inject(ctx.fault_context(), FailingRelease::new(Defect::Unnoticed, releases)).await?;
         if let Proof::Missing(why) = release.effect() {
-            let error = Error::harness(format!("there is no release to roll back: {why}"));
+            let seen = match why {
+                Unproven::TimedOut { last_seen, .. } => format!("; last seen: {last_seen}"),
+                _ => String::new(),
+            };
+            let error = Error::harness(format!("there is no release to roll back: its pods did not take over{seen}"));
             release.heal().await?;
             return Err(error);
         }
@@ -286,7 +290,7 @@ impl Fault for Commands<'_> {
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
             0 if self.has_failed.load(Ordering::Relaxed) => Proof::Shown(Observed::StepFailed),
-            0 => Proof::Missing("every pod from before the commands is still there".to_owned()),
+            0 => Proof::Missing(Unproven::instead(Observed::PodsGone { gone: 0, of: self.pods.len() })),
             gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
         }
     }
@@ -301,9 +305,9 @@ impl Fault for Commands<'_> {
             other.map_or(Ok(()), |other| Err(format!("{} does not yet", other.name_any())))
         };
         let (what, progress) = ("Deployments to run their original images", fault_context.progress.as_ref());
-        match fault_context.view.until(what, SETTLES_WITHIN, progress, restored).await {
+        match fault_context.view.wait_for(what, SETTLES_WITHIN, progress, restored).await {
             Ok(()) => Proof::Shown(Observed::ImagesRestored),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }

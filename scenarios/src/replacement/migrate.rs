@@ -16,7 +16,7 @@ use gauntlet_core::contract::migration::Migration;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Observed, Proof, Situation, names};
+use gauntlet_core::{Check, Error, Finding, Info, Observed, Proof, Situation, Unproven, names};
 use gauntlet_engine::release::Release;
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
@@ -195,7 +195,7 @@ impl Fault for Steps<'_> {
         }
         let there: BTreeSet<String> = fault_context.view.snapshot().pods.iter().filter_map(|pod| pod.uid()).collect();
         match self.pods.difference(&there).count() {
-            0 => Proof::Missing("every pod of the old overlay still exists".to_owned()),
+            0 => Proof::Missing(Unproven::instead(Observed::PodsGone { gone: 0, of: self.pods.len() })),
             gone => Proof::Shown(Observed::PodsGone { gone, of: self.pods.len() }),
         }
     }

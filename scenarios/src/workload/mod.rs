@@ -25,7 +25,7 @@ pub use writers::Writers;
 
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Control, Error, Proof};
+use gauntlet_core::{Control, Error, Proof, Unproven};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -79,7 +79,7 @@ async fn run_control(ctx: &ScenarioContext, part: &str, load: Load) -> Result<Co
     let histories = fleet.finish().await?;
     let control = match worked {
         true => checks::control(ctx, &histories),
-        false => Proof::Missing(format!("not every client succeeded {AT_WORK} times without the fault")).into(),
+        false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: false }).into(),
     };
     checks::jobs_done_without_fault(ctx, &histories);
     if !control.is_clean() {

@@ -94,7 +94,7 @@ pub fn shown(diagnostics: &Proof) -> Outcome {
     println!("{diagnostics:?}");
     match diagnostics {
         Proof::Shown(_) => Ok(()),
-        Proof::Missing(why) => Err(format!("not shown: {why}").into()),
+        Proof::Missing(why) => Err(format!("not shown: {why:?}").into()),
     }
 }
 

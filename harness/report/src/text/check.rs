@@ -268,6 +268,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::AsExpected => "as expected".to_owned(),
         Finding::Message { text } => text.clone(),
         Finding::Observed { observed } => super::proof::observed(observed),
+        Finding::Unproven { reason } => super::proof::unproven(reason),
         Finding::Volume { state } => super::volume::volume(state),
         Finding::NoRollback { is_paused: true } => "it is paused".to_owned(),
         Finding::NoRollback { is_paused: false } => "no rollout history found".to_owned(),

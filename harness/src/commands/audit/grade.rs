@@ -152,7 +152,7 @@ mod tests {
     #[test]
     fn a_run_that_was_ended_early_counts_where_the_fault_and_its_control_are_proven() {
         let shown = || Proof::Shown(gauntlet_core::Observed::StoreEmpty);
-        let missing = || Proof::Missing("still there".to_owned());
+        let missing = || Proof::Missing(gauntlet_core::Unproven::NotRecorded);
         for (effect, control, grade) in [
             (shown(), shown(), Grade::Killed),
             (missing(), shown(), Grade::Unclear),
@@ -174,7 +174,7 @@ mod tests {
         let fault = || FaultId::new("hold-container", 1);
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
-        let (shown, missing) = (Proof::Shown(gauntlet_core::Observed::StoreEmpty), Proof::Missing(String::new()));
+        let (shown, missing) = (Proof::Shown(gauntlet_core::Observed::StoreEmpty), Proof::not_looked_at());
         let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(Finding::AsExpected) };
         let check = Check::new("a.b", "takeover", "p");
         let other = Check::new("a.b", "takeover", "q");

@@ -15,7 +15,8 @@ use gauntlet_cluster::claims::MOUNT;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::jobs;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Observed, Proof};
+use gauntlet_core::error::WithContext;
+use gauntlet_core::{Error, Observed, Proof, Unproven};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -137,14 +138,15 @@ impl Fault for SmallVolume {
             let pod = pods.into_iter().find(|pod| has_measured(pod));
             pod.map(|pod| pod.name_any()).ok_or_else(|| "no pod has".to_owned())
         };
-        let pod = match fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), measured).await {
+        let progress = fault_context.progress.as_ref();
+        let pod = match fault_context.view.wait_for(&what, SHOWS_WITHIN, progress, measured).await {
             Ok(pod) => pod,
-            Err(error) => return Proof::Missing(error.message),
+            Err(late) => return Proof::Missing(late.into()),
         };
         let place = ContainerRef { namespace: &self.namespace, pod: &pod, container: MEASURE };
         match last_line(fault_context.cluster.access(), place).await {
             Ok(line) => self.is_too_small(&line).map_or_else(Proof::Missing, Proof::Shown),
-            Err(why) => Proof::Missing(why),
+            Err(text) => Proof::Missing(Unproven::Message { text }),
         }
     }
 
@@ -154,20 +156,20 @@ impl Fault for SmallVolume {
             0 => Ok(()),
             count => Err(format!("{count} left")),
         };
-        match fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await {
+        match fault_context.view.wait_for(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await {
             Ok(()) => Proof::Shown(Observed::SmallVolumesGone),
-            Err(error) => Proof::Missing(error.message),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }
 
 impl SmallVolume {
-    fn is_too_small(&self, line: &str) -> Result<Observed, String> {
+    fn is_too_small(&self, line: &str) -> Result<Observed, Unproven> {
         let Measured { fits, refusal } =
-            serde_json::from_str(line).map_err(|error| format!("the volume was not measured: {error}"))?;
+            serde_json::from_str::<Measured>(line).with_context(|| "the volume was not measured")?;
         match refusal {
             Some(message) if fits < self.need => Ok(Observed::VolumeFull { fits, needed: self.need, message }),
-            _ => Err(format!("the volume took {fits} bytes, the backup {}", self.need)),
+            _ => Err(Unproven::VolumeNotFull { fits, needed: self.need }),
         }
     }
 }
