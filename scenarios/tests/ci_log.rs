@@ -135,8 +135,8 @@ fn log(failures: &[String]) -> Vec<String> {
     for scenario in all {
         match plan::applies(scenario, deployment) {
             Ok(()) => run.extend(events(scenario, &promise, failures.next())),
-            Err(message) => {
-                let verdict = Verdict::Skipped { reason: SkipReason::NotApplicable { message } };
+            Err(cause) => {
+                let verdict = Verdict::Skipped { reason: SkipReason::NotApplicable { cause } };
                 run.push(finished(scenario.info().name, verdict, Observations::default()));
             }
         }

@@ -14,6 +14,7 @@
 //! - [`fault`]: what a fault does and to what, as data
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
+//! - [`inapplicable`]: why a scenario does not apply to a deployment, as data
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that can be found without a cluster
@@ -56,6 +57,7 @@ pub mod expectation;
 pub mod fault;
 pub mod finding;
 pub mod history;
+pub mod inapplicable;
 pub mod ingress;
 pub mod item;
 pub mod lint;

@@ -8,6 +8,7 @@ use crate::capability::Capability;
 use crate::check::{Check, CheckResult, Metric, Outcome, Situation};
 use crate::fault::FaultDescription;
 use crate::finding::{Finding, NotObserved};
+use crate::inapplicable::Inapplicable;
 use crate::proof::{Observed, Proof, Unproven};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -131,7 +132,7 @@ pub struct Observations {
     pub lacking: Option<Capability>,
     /// Why the scenario does not apply to the deployment, if that is only known at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub inapplicable: Option<String>,
+    pub inapplicable: Option<Inapplicable>,
 }
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
@@ -193,7 +194,11 @@ pub enum Reason {
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
-    NotApplicable { message: String },
+    NotApplicable {
+        // Older versions recorded a sentence as `message`.
+        #[serde(alias = "message")]
+        cause: Inapplicable,
+    },
     /// Nothing could be judged: that needs the real programs instead of stand-ins, or more time.
     NotJudged {
         stand_ins: bool,
@@ -261,8 +266,8 @@ impl Observations {
         if let (Some(capability), false) = (self.lacking, is_broken) {
             return Verdict::Skipped { reason: SkipReason::Unsuited { capability } };
         }
-        if let (Some(message), false, true) = (&self.inapplicable, is_broken, self.faults.is_empty()) {
-            return Verdict::Skipped { reason: SkipReason::NotApplicable { message: message.clone() } };
+        if let (Some(cause), false, true) = (&self.inapplicable, is_broken, self.faults.is_empty()) {
+            return Verdict::Skipped { reason: SkipReason::NotApplicable { cause: cause.clone() } };
         }
         if self.checks.is_empty() && !self.disabled.is_empty() {
             return Verdict::Skipped { reason: SkipReason::Disabled { expectations: self.disabled.clone() } };

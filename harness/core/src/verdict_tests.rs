@@ -77,7 +77,7 @@ fn inapplicable_scenario_is_skipped_unless_faulted_or_broken() {
         (vec![proven()], vec![], "inconclusive"),
     ] {
         let checks = outcomes.iter().copied().map(check).collect();
-        let inapplicable = Some("it has no Deployment".to_owned());
+        let inapplicable = Some(Inapplicable::TooFewZones);
         let observations = Observations { faults, checks, inapplicable, ..Observations::default() };
         assert_eq!(observations.judge().word(), word, "{outcomes:?}");
     }

@@ -2,6 +2,7 @@
 
 use crate::scenario::Scenario;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Seed, Selection, suggest};
 use std::collections::BTreeSet;
@@ -56,10 +57,10 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
 /// Whether a scenario has something to judge on the deployment.
 ///
 /// # Errors
-/// The reason why it does not, which becomes the skip message.
-pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), String> {
+/// The reason why it does not, with which the scenario is skipped.
+pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
     if deployment.contract.promises.is_empty() && scenario.needs_contract() {
-        return Err("it checks promises of a contract; `gauntlet init` proposes one".to_owned());
+        return Err(Inapplicable::NoContract);
     }
     scenario.applies(deployment)
 }
@@ -78,8 +79,8 @@ pub fn skip_reason(
     lack: impl Fn(Capability) -> Option<String>,
     provider: &str,
 ) -> Option<SkipReason> {
-    if let Err(message) = applies(scenario, deployment) {
-        return Some(SkipReason::NotApplicable { message });
+    if let Err(cause) = applies(scenario, deployment) {
+        return Some(SkipReason::NotApplicable { cause });
     }
     let missing = scenario.info().needs.iter().filter(|need| !capabilities.contains(need));
     let missing = missing.map(|need| MissingCapability { capability: *need, message: lack(*need) });

@@ -11,6 +11,7 @@ use gauntlet_core::contract::accepted;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::Event;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::matrix::Matrix;
 use gauntlet_core::{Capability, Check, CheckResult, Finding, Metric, Outcome, Subject, names};
 use std::time::Duration;
@@ -72,8 +73,8 @@ impl ScenarioContext {
     }
 
     /// Skips the scenario because the running deployment turned out to have nothing for it to test.
-    pub fn inapplicable(&self, why: impl Into<String>) {
-        self.observe(|observations| observations.inapplicable = Some(why.into()));
+    pub fn inapplicable(&self, cause: Inapplicable) {
+        self.observe(|observations| observations.inapplicable = Some(cause));
     }
 
     /// Runs a checker on an input and records the results. The input is saved for a recheck.

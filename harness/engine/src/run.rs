@@ -19,6 +19,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
 use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::scenario::ClusterNeed;
@@ -129,10 +130,10 @@ impl Shared {
         self.options.until_fail && self.state().verdicts.iter().any(open)
     }
 
-    pub fn applies(&self, planned: &Planned) -> Result<(), String> {
+    pub fn applies(&self, planned: &Planned) -> Result<(), Inapplicable> {
         let is_for_it = !self.options.system.is_previous_implied || planned.scenario.migrates();
         if planned.scenario.info().cluster == ClusterNeed::PreviousRelease && !(self.previous.is_some() && is_for_it) {
-            return Err("--from names no release to upgrade".to_owned());
+            return Err(Inapplicable::NoPreviousRelease);
         }
         self.options.system.deployment().map_or(Ok(()), |deployment| plan::applies(planned.scenario, deployment))
     }

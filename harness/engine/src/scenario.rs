@@ -3,6 +3,7 @@
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::{CheckResult, Error, Info};
 use serde_json::Value;
 
@@ -13,8 +14,8 @@ pub trait Scenario: RunBoxed + Send + Sync {
     /// Checks whether this scenario applies to the deployment.
     ///
     /// # Errors
-    /// The reason why it does not apply, which becomes the skip message.
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String>;
+    /// The reason why it does not apply, with which the scenario is skipped.
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable>;
 
     /// Whether the scenario needs a contract. Other scenarios also run on plain manifests.
     fn needs_contract(&self) -> bool {

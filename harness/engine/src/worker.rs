@@ -40,7 +40,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
         }
         let not_run = match (is_stopped, shared.applies(&planned), abort) {
             (true, ..) => Some(Verdict::Skipped { reason: SkipReason::Stopped }),
-            (_, Err(message), _) => Some(Verdict::Skipped { reason: SkipReason::NotApplicable { message } }),
+            (_, Err(cause), _) => Some(Verdict::Skipped { reason: SkipReason::NotApplicable { cause } }),
             (_, Ok(()), abort) => abort,
         };
         if let Some(verdict) = not_run {

@@ -2,6 +2,7 @@
 
 use super::*;
 use gauntlet_core::digest::Expected;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{Check, Finding, Proof, RunId, Seed, names};
 
@@ -69,7 +70,7 @@ pub(crate) fn finished(scenario: &str, verdict: Verdict, observations: Observati
 }
 
 pub(crate) fn skipped() -> Verdict {
-    Verdict::Skipped { reason: SkipReason::NotApplicable { message: "nothing to test".into() } }
+    Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Inapplicable::Recorded("nothing to test".into()) } }
 }
 
 /// One scenario of each verdict.

@@ -6,6 +6,7 @@ mod support;
 use gauntlet_core::baseline::{Change, Comparison, MetricComparison, Sample};
 use gauntlet_core::check::MetricId;
 use gauntlet_core::event::{self, Event, Record, Stage};
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Observations, Outcome, Unit, Verdict, names};
 use gauntlet_report::{RunModel, page};
@@ -112,7 +113,9 @@ fn metrics_against_a_baseline_are_shown_with_their_change() {
 fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
     let skipped = Event::ScenarioFinished {
         scenario: "ingress.routes".into(),
-        verdict: Verdict::Skipped { reason: SkipReason::NotApplicable { message: "it has no Ingress".into() } },
+        verdict: Verdict::Skipped {
+            reason: SkipReason::NotApplicable { cause: Inapplicable::NotDeployed { component: Component::Ingress } },
+        },
         observations: Observations::default(),
         took_ms: 0,
         rerun: String::new(),

@@ -7,6 +7,7 @@ use crate::deployment;
 use gauntlet_core::expectation::{self, Expectation};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
+use gauntlet_report::text::inapplicable::inapplicable;
 use gauntlet_systems as systems;
 use scenarios::registry;
 
@@ -45,8 +46,8 @@ fn of_one(system: &str, overlay: Option<&str>) -> Result<(), Error> {
     for scenario in registry::all() {
         let info = scenario.info();
         say(format!("  {:22} {}", info.name, info.summary));
-        if let Err(reason) = plan::applies(scenario, deployment) {
-            say(format!("  {:22} skipped: {reason}", ""));
+        if let Err(cause) = plan::applies(scenario, deployment) {
+            say(format!("  {:22} skipped: {}", "", inapplicable(&cause)));
         }
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();

@@ -10,6 +10,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -38,7 +39,7 @@ impl Scenario for ApiServerOutage {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         crate::replacement::has_lasting_pods(deployment)
     }
 

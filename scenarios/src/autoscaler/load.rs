@@ -13,6 +13,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, StartupCause};
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -44,7 +45,7 @@ impl Scenario for AutoscalerLoad {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         has_autoscaler(deployment)
     }
 
@@ -56,7 +57,7 @@ impl Scenario for AutoscalerLoad {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);
         if targets.is_empty() {
-            ctx.inapplicable("no autoscaler can scale up on CPU usage");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());
         }
         ctx.phase(Phase::Control);

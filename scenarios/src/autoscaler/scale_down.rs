@@ -12,6 +12,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown, first_removal};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::scenario::ClusterNeed;
@@ -43,7 +44,7 @@ impl Scenario for AutoscalerScaleDown {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         has_autoscaler(deployment)
     }
 
@@ -58,7 +59,7 @@ impl Scenario for AutoscalerScaleDown {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
         if targets.is_empty() {
-            ctx.inapplicable("no autoscaler can scale up on CPU usage");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());
         }
         let mut cases = Vec::new();

@@ -7,6 +7,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, Finding, Situation, Subject, expectation, lint};
@@ -145,8 +146,8 @@ impl Target {
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
-pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), String> {
-    deployment.autoscalers().next().map(drop).ok_or_else(|| "it has no HorizontalPodAutoscaler".to_owned())
+pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+    deployment.autoscalers().next().map(drop).ok_or(Inapplicable::NotDeployed { component: Component::Autoscaler })
 }
 
 /// The deployed rules, overridden by the promised ones.

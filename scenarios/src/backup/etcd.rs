@@ -20,6 +20,7 @@ use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::etcd::EtcdDump;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Control, Error, Finding, Info, Observed, Proof, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -99,8 +100,8 @@ impl Scenario for BackupEtcd {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        Target::find(deployment, is_etcd).map(drop).ok_or_else(|| "this overlay has no backup of an etcd".to_owned())
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        Target::find(deployment, is_etcd).map(drop).ok_or(Inapplicable::NoBackup { store_type: StoreType::Etcd })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

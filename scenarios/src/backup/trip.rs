@@ -12,6 +12,7 @@ use crate::workload::tool::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -36,11 +37,11 @@ impl Scenario for BackupRedis {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match Target::find(deployment, is_redis) {
-            None => Err("this overlay has no backup of a Redis Cluster".to_owned()),
+            None => Err(Inapplicable::NoBackup { store_type: StoreType::RedisCluster }),
             Some(target) if target.store.cli.is_empty() => {
-                Err(format!("the contract does not say how to query {} (`cli`)", target.store.name.value))
+                Err(Inapplicable::NoCli { store: target.store.name.value.clone() })
             }
             Some(_) => Ok(()),
         }
@@ -70,9 +71,9 @@ impl Scenario for BackupNats {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match Target::find(deployment, is_nats) {
-            None => Err("this overlay has no backup of JetStream".to_owned()),
+            None => Err(Inapplicable::NoBackup { store_type: StoreType::NatsJetstream }),
             Some(_) => Ok(()),
         }
     }

@@ -2,6 +2,7 @@
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{CheckResult, Error, Info, conformance};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -20,11 +21,11 @@ impl Scenario for Conformance {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         // Without any object, each entry that can be compared is missing.
         let compared = conformance::check(self.info().name, deployment, &[]);
         let has_any = !compared.is_empty();
-        has_any.then_some(()).ok_or_else(|| "the contract promises nothing that manifests alone show".to_owned())
+        has_any.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Conformance })
     }
 
     fn is_smoke_test(&self) -> bool {

@@ -4,6 +4,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{ANSWERS, DRAINS, Expectation, REFERS, SERVES, STARTS};
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::manifests::{Manifest, Manifests as Known};
 use gauntlet_core::scenario::ClusterNeed;
@@ -25,7 +26,7 @@ impl Scenario for Manifests {
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         Ok(())
     }
 

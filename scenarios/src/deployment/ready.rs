@@ -16,6 +16,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{Delay, NotObserved};
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort};
@@ -61,7 +62,7 @@ impl Scenario for Ready {
         }
     }
 
-    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, _deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         Ok(())
     }
 

@@ -8,6 +8,7 @@ use gauntlet_cluster::nodes;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Control, Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -33,7 +34,7 @@ impl Scenario for DrainNodes {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         crate::replacement::has_lasting_pods(deployment)
     }
 

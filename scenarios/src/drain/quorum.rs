@@ -19,6 +19,7 @@ use gauntlet_core::contract::policy::Budget;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Control, Error, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -42,12 +43,12 @@ impl Scenario for DrainQuorum {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         if deployment.contract.objectives.drain.is_none() {
-            return Err("the contract promises nothing about draining nodes".to_owned());
+            return Err(Inapplicable::NotInContract { entry: ContractEntry::Drain });
         }
         if deployment.quorums().next().is_none() {
-            return Err("this overlay has no quorum to keep".to_owned());
+            return Err(Inapplicable::NotDeployed { component: Component::Quorum });
         }
         Ok(())
     }

@@ -17,6 +17,7 @@ use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::history::OperationGroup;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -57,21 +58,19 @@ struct Etcd<'a> {
 }
 
 impl<'a> Etcd<'a> {
-    fn of(deployment: Deployment<'a>) -> Result<Self, String> {
+    fn of(deployment: Deployment<'a>) -> Result<Self, Inapplicable> {
         let store = deployment.stores().find(|store| store.kind == StoreKind::Etcd);
-        let store = store.ok_or("this overlay has no etcd that clients use")?;
+        let store = store.ok_or(Inapplicable::NoStore { store_type: StoreType::Etcd })?;
         let name = &store.name.value;
         let workload = deployment.workload(&store.workload.value);
-        let workload = workload.ok_or_else(|| format!("this overlay has no workload for {name}"))?;
+        let workload = workload.ok_or_else(|| Inapplicable::NoWorkload { store: name.clone() })?;
         let members = deployment.replicas(workload);
         if members < 3 {
-            return Err(format!("{name} with {members} members cannot survive the loss of one"));
+            return Err(Inapplicable::TooFewMembers { store: name.clone(), members });
         }
         let endpoints = store.endpoints.len();
         if endpoints < members as usize {
-            return Err(format!(
-                "the contract has {endpoints} endpoints of {name}, so not all {members} members can be queried"
-            ));
+            return Err(Inapplicable::TooFewEndpoints { store: name.clone(), endpoints, members });
         }
         let objective = deployment.consensus(name);
         let promise = objective.map(|it| &it.promise).or(store.promise.as_ref());
@@ -104,12 +103,12 @@ impl Scenario for MemberLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         Etcd::of(deployment).map(drop)
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let etcd = Etcd::of(ctx.deployment()).map_err(Error::harness)?;
+        let etcd = Etcd::of(ctx.deployment()).map_err(|_| Error::harness("no etcd that can lose a member"))?;
         let (control, fleet) = start_load(ctx, Load::every_ms(20)).await?;
         let pods = ready::pods_of(etcd.workload, &ctx.view().snapshot());
         let members = Members::of_pods(etcd.workload, pods.iter().map(|pod| pod.name_any()));

@@ -10,6 +10,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::ingress::NoSilence;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::scenario::ClusterNeed;
@@ -40,9 +41,9 @@ impl Scenario for IngressRoutes {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
-        has_route.then_some(()).ok_or_else(|| "it has no Ingress".to_owned())
+        has_route.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Ingress })
     }
 
     fn needs_contract(&self) -> bool {
@@ -66,7 +67,7 @@ impl Scenario for IngressRoutes {
         }
         if routes.is_empty() {
             if !is_judged {
-                ctx.inapplicable("no Ingress leads to a Service of the deployment");
+                ctx.inapplicable(Inapplicable::NotDeployed { component: Component::IngressToService });
             }
             return Ok(());
         }

@@ -18,6 +18,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::manifests::list;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, names};
@@ -46,8 +47,8 @@ impl Scenario for MonitoringScrape {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        deployment.monitoring().map(drop).ok_or_else(|| "the contract promises no monitoring".to_owned())
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        deployment.monitoring().map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Monitoring })
     }
 
     fn disturbs_nothing(&self) -> bool {

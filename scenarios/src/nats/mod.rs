@@ -21,6 +21,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Consensus;
 use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use std::time::Duration;
 
 /// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
@@ -60,11 +61,11 @@ impl<'a> JetStream<'a> {
     }
 
     /// Applies if there is a JetStream cluster with enough replicas to survive losing one.
-    fn applies(deployment: Deployment<'a>) -> Result<(), String> {
+    fn applies(deployment: Deployment<'a>) -> Result<(), Inapplicable> {
         match Self::of(deployment) {
-            None => Err("this overlay has no JetStream cluster that promises to survive the loss of a peer".to_owned()),
+            None => Err(Inapplicable::NoFailover { store_type: StoreType::NatsJetstream }),
             Some(jetstream) if jetstream.replicas < 3 => {
-                Err(format!("streams with {} replicas cannot survive losing one", jetstream.replicas))
+                Err(Inapplicable::TooFewStreamReplicas { replicas: jetstream.replicas })
             }
             Some(_) => Ok(()),
         }

@@ -16,6 +16,7 @@ use gauntlet_core::checks::REFUSALS_NEEDED;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Control, Error, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -38,7 +39,7 @@ impl Scenario for Partition {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         JetStream::applies(deployment)
     }
 

@@ -13,6 +13,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -31,12 +32,10 @@ impl Scenario for QuorumLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         JetStream::applies(deployment)?;
         match JetStream::of(deployment) {
-            Some(jetstream) if jetstream.replicas != jetstream.servers => {
-                Err("not every server has every stream, so some streams may keep their quorum".to_owned())
-            }
+            Some(jetstream) if jetstream.replicas != jetstream.servers => Err(Inapplicable::StreamsNotOnEveryServer),
             _ => Ok(()),
         }
     }

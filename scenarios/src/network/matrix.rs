@@ -19,6 +19,7 @@ use gauntlet_core::contract::network::{Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::matrix::PolicyEffect;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
@@ -58,10 +59,10 @@ impl Scenario for NetworkMatrix {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let network = network(deployment).ok_or("this overlay promises nothing about network connectivity")?;
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        let network = network(deployment).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Network })?;
         if network.restricted_ingress.is_empty() && network.restricted_egress.is_empty() {
-            return Err("the contract restricts no ingress or egress".to_owned());
+            return Err(Inapplicable::NotInContract { entry: ContractEntry::NetworkRestrictions });
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use super::outage::lose;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -51,7 +52,7 @@ impl Scenario for NodeLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         crate::replacement::has_lasting_pods(deployment)
     }
 

@@ -18,6 +18,7 @@ use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::{HumanDuration, micros};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -67,16 +68,16 @@ impl Scenario for StorePowerLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let writes = deployment.stores().any(|store| store.kind.synced_within().is_some());
-        writes.then_some(()).ok_or_else(|| "this overlay has no store that has to write to disk".to_owned())
+        writes.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::DurableStore })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.view().complete().await;
         let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
         let Some(first) = stores.first() else {
-            ctx.inapplicable("no store that has to write to disk has persistent volumes");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DurableStoreVolumes });
             return Ok(());
         };
         let nodes: BTreeSet<&String> = stores.iter().flat_map(|it| &it.nodes).collect();

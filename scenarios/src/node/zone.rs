@@ -9,6 +9,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -29,14 +30,14 @@ impl Scenario for ZoneLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         // Without a contract, the running pods determine whether zone spreading is requested.
         if !deployment.contract.promises.is_empty() && !is_promised(deployment) {
-            return Err("no promise of this overlay is about zones".to_owned());
+            return Err(Inapplicable::NotInContract { entry: ContractEntry::Zones });
         }
         let mut serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
         let several = serving.any(|workload| deployment.replicas(workload) > 1);
-        several.then_some(()).ok_or_else(|| "no workload has several replicas that zones could share".to_owned())
+        several.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::ReplicatedWorkload })
     }
 
     fn needs_contract(&self) -> bool {
@@ -56,12 +57,12 @@ impl Scenario for ZoneLoss {
         }
         let zones = zones(&snapshot, workers);
         let Some(groups) = groups(&zones) else {
-            ctx.inapplicable("the nodes are not in two zones or more, of which one has several nodes");
+            ctx.inapplicable(Inapplicable::TooFewZones);
             return Ok(());
         };
         let spreads = spreads(&ctx.workloads, &snapshot, &zones);
         if spreads.is_empty() && !is_promised(ctx.deployment()) {
-            ctx.inapplicable("no workload with several pods asks to be spread over zones");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::ZoneSpreadWorkload });
             return Ok(());
         }
         for (workload, spread) in spreads {

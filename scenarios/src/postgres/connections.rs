@@ -6,6 +6,7 @@ use crate::workload::tool::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::manifests::connections::needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, names};
@@ -37,9 +38,9 @@ impl Scenario for Connections {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let reason = || "the contract does not say how many PostgreSQL connections pods keep open".to_owned();
-        subjects(deployment).next().map(drop).ok_or_else(reason)
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        let cause = Inapplicable::NotInContract { entry: ContractEntry::Connections };
+        subjects(deployment).next().map(drop).ok_or(cause)
     }
 
     fn disturbs_nothing(&self) -> bool {

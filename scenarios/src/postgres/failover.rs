@@ -13,6 +13,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, names};
 use gauntlet_engine::experiment::Observed;
@@ -109,9 +110,9 @@ impl Scenario for Failover {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        let why = || "this overlay has no replicated PostgreSQL with automatic failover".to_owned();
-        terms(deployment).map(drop).ok_or_else(why)
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        let cause = Inapplicable::NoFailover { store_type: StoreType::Postgres };
+        terms(deployment).map(drop).ok_or(cause)
     }
 
     fn needs_contract(&self) -> bool {
@@ -238,7 +239,7 @@ impl PrimaryLoss<'_> {
             }
             Loss::Node => {
                 let Some(node) = self.node() else {
-                    ctx.inapplicable(format!("{} runs on a node that must not be disturbed", self.primary));
+                    ctx.inapplicable(Inapplicable::ProtectedNode { pod: self.primary.to_owned() });
                     return Ok(None);
                 };
                 ctx.with_fault(NodeOutage::stop(node), control, observe).await?

@@ -9,6 +9,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -33,8 +34,8 @@ impl Scenario for Restart {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        subject(deployment).map(drop).ok_or_else(|| "this overlay has no PostgreSQL that clients use".to_owned())
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        subject(deployment).map(drop).ok_or(Inapplicable::NoStore { store_type: StoreType::Postgres })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

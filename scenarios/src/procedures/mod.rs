@@ -15,6 +15,7 @@ use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -42,9 +43,9 @@ impl Scenario for ProceduresPrinted {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let has_one = deployment.procedures().next().is_some();
-        has_one.then_some(()).ok_or_else(|| "the contract lists no `procedures`".to_owned())
+        has_one.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Procedures })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

@@ -17,6 +17,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::history::OperationGroup;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Metric, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -43,12 +44,10 @@ impl Scenario for Failover {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match subject(deployment) {
-            None => Err("this overlay has no Redis Cluster that promises to survive the loss of a primary".to_owned()),
-            Some((store, _)) if store.cli.is_empty() => {
-                Err(format!("the contract does not say how to query {} (`cli`)", store.name.value))
-            }
+            None => Err(Inapplicable::NoFailover { store_type: StoreType::RedisCluster }),
+            Some((store, _)) if store.cli.is_empty() => Err(Inapplicable::NoCli { store: store.name.value.clone() }),
             Some(_) => Ok(()),
         }
     }

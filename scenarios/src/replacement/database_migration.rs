@@ -9,6 +9,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::JobPart;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -31,10 +32,10 @@ impl Scenario for ReleaseMigration {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let mut parts = deployment.contract.images.iter().flat_map(|image| &image.jobs);
         let migrates = parts.any(JobPart::ends);
-        migrates.then_some(()).ok_or_else(|| "the contract names no image that migrates a database".to_owned())
+        migrates.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::DatabaseMigration })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
@@ -42,7 +43,7 @@ impl Scenario for ReleaseMigration {
         let release = format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default());
         let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release);
         if faults.is_empty() {
-            ctx.inapplicable("no job and no init container of a Deployment migrates a database");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DatabaseMigration });
             return Ok(());
         }
         let migrations: Vec<(String, DatabaseMigration)> =

@@ -15,6 +15,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::migration::Migration;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Observed, Proof, Situation, Unproven, names};
 use gauntlet_engine::release::Release;
@@ -45,9 +46,9 @@ impl Scenario for ReleaseMigrate {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let leads_here = deployment.migrations().next().is_some();
-        leads_here.then_some(()).ok_or_else(|| "the contract has no `migrations` to this overlay".to_owned())
+        leads_here.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Migrations })
     }
 
     fn migrates(&self) -> bool {
@@ -57,8 +58,8 @@ impl Scenario for ReleaseMigrate {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let (release, before) = (ctx.next_release()?.clone(), ctx.before_release());
         let Some(migration) = migration(before.deployment(), ctx.deployment()) else {
-            let from = before.deployment().overlay_name;
-            ctx.inapplicable(format!("the contract has no `migrations` from `{from}` to this overlay"));
+            let overlay = before.deployment().overlay_name.to_owned();
+            ctx.inapplicable(Inapplicable::NoMigrationFrom { overlay });
             return Ok(());
         };
         ctx.prepare_release(&release).await?;

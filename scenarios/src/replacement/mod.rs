@@ -24,6 +24,7 @@ use gauntlet_chaos::Fault;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::expectation::Expectation;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::{Error, Situation, names};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
@@ -38,9 +39,12 @@ const SERVED_WITHIN: Duration = Duration::from_secs(30);
 ///
 /// # Errors
 /// There are none.
-pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), String> {
+pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Inapplicable> {
     let mut workloads = deployment.workloads();
-    workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or_else(|| "it only has jobs".to_owned())
+    workloads
+        .any(|workload| workload.kind.is_serving())
+        .then_some(())
+        .ok_or(Inapplicable::NotDeployed { component: Component::ServingWorkload })
 }
 
 /// A fault that replaces pods, and the expectations under it.

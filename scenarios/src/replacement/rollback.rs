@@ -9,6 +9,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -34,10 +35,10 @@ impl Scenario for ReleaseRollback {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let mut workloads = deployment.workloads();
         let has_one = workloads.any(|workload| workload.kind == WorkloadKind::Deployment);
-        has_one.then_some(()).ok_or_else(|| "it has no Deployment".to_owned())
+        has_one.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Deployment })
     }
 
     fn needs_contract(&self) -> bool {
@@ -60,7 +61,7 @@ impl Scenario for ReleaseRollback {
             ctx.note(format!("Deployment {} is left as it is: a release of it stops its only pod", other.name_any()));
         }
         if released.is_empty() {
-            ctx.inapplicable("no Deployment keeps old pods while a release starts");
+            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::RollingDeployment });
             return Ok(());
         }
         let others = OnceLock::new();

@@ -11,6 +11,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, expectation, names};
 use gauntlet_engine::release::Release;
@@ -43,7 +44,7 @@ impl Scenario for ReleaseUpgrade {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         super::has_lasting_pods(deployment)
     }
 

@@ -11,6 +11,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::permissions::{self, Request};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Situation, Subject, names};
@@ -35,9 +36,9 @@ impl Scenario for SecurityAccess {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match deployment.access().next() {
-            None => Err("the contract does not say what accounts may do".to_owned()),
+            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Access }),
             Some(_) => Ok(()),
         }
     }
@@ -51,7 +52,7 @@ impl Scenario for SecurityAccess {
         ctx.phase(Phase::Observe);
         let anything = Request::new("delete", "secrets", "");
         if reviews::is_allowed(ctx.access(), &User::stranger(), &anything).await? {
-            ctx.inapplicable("the cluster does not enforce RBAC: every request is allowed");
+            ctx.inapplicable(Inapplicable::RbacNotEnforced);
             return Ok(());
         }
         let mut results = Vec::new();

@@ -14,6 +14,7 @@ use gauntlet_core::contract::workload::{Security, Workload};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -63,9 +64,9 @@ impl Scenario for SecurityPods {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match promised(deployment).is_empty() {
-            true => Err("the contract promises no security of pods".to_owned()),
+            true => Err(Inapplicable::NotInContract { entry: ContractEntry::PodSecurity }),
             false => Ok(()),
         }
     }

@@ -19,6 +19,7 @@ use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -70,9 +71,9 @@ impl Scenario for SecurityTls {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match promised(deployment).is_empty() {
-            true => Err("the contract promises no store whose clients have certificates".to_owned()),
+            true => Err(Inapplicable::NotInContract { entry: ContractEntry::ClientCertificates }),
             false => Ok(()),
         }
     }

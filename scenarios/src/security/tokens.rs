@@ -13,6 +13,7 @@ use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, PropertyDifference};
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -41,9 +42,9 @@ impl Scenario for SecurityTokens {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match deployment.tokens().next() {
-            None => Err("the contract does not say which requests need a token".to_owned()),
+            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Tokens }),
             Some(_) => Ok(()),
         }
     }
@@ -55,7 +56,7 @@ impl Scenario for SecurityTokens {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let promised: Vec<&TokenCheck> = tokens::checked(ctx.deployment()).collect();
         if promised.is_empty() {
-            ctx.inapplicable("the program that checks tokens does not run: a stand-in answers every request");
+            ctx.inapplicable(Inapplicable::TokensNotChecked);
             return Ok(());
         }
         ctx.without_fault();

@@ -14,6 +14,7 @@ use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -43,9 +44,9 @@ impl Scenario for TroubleshootingSymptoms {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let has_one = deployment.troubleshooting().next().is_some();
-        has_one.then_some(()).ok_or_else(|| "the contract lists no symptoms with their causes".to_owned())
+        has_one.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Troubleshooting })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

@@ -17,6 +17,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names, pattern};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -39,9 +40,9 @@ impl Scenario for VolumesPromises {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match deployment.volumes().next() {
-            None => Err("the contract has no promises about volumes".to_owned()),
+            None => Err(Inapplicable::NotInContract { entry: ContractEntry::Volumes }),
             Some(_) => Ok(()),
         }
     }

@@ -9,6 +9,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -38,10 +39,8 @@ impl Scenario for WorkerLoss {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
-        subject(deployment)
-            .map(drop)
-            .ok_or_else(|| "the contract names no workers that process clients' jobs".to_owned())
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        subject(deployment).map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Workers })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

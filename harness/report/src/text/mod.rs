@@ -4,6 +4,7 @@
 //! - [`check`]: titles and findings of checks
 //! - [`summary`]: one-sentence summaries of broken checks
 //! - [`verdict`]: reasons for a scenario's verdict; controls
+//! - [`inapplicable`]: why a scenario does not apply
 //! - [`fault`]: what a fault does and to what
 //! - [`proof`]: proofs that a fault took effect and was healed
 //! - [`anomaly`]: anomalies in client histories
@@ -23,6 +24,7 @@ pub mod anomaly;
 pub mod backup;
 pub mod check;
 pub mod fault;
+pub mod inapplicable;
 pub mod ingress;
 pub mod item;
 mod jobs;

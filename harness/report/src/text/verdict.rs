@@ -2,6 +2,7 @@
 
 use super::anomaly;
 use super::check::{detail, title};
+use super::inapplicable::inapplicable;
 use super::not_observed::not_observed;
 use super::proof::proof;
 use super::words::list;
@@ -84,7 +85,7 @@ fn finding_of_control(finding: &Finding) -> String {
 /// Why a scenario did not run.
 pub fn skipped(reason: &SkipReason) -> String {
     match reason {
-        SkipReason::NotApplicable { message } => message.clone(),
+        SkipReason::NotApplicable { cause } => inapplicable(cause),
         SkipReason::NotJudged { stand_ins, jobs, reasons, others } => {
             let programs = stand_ins.then(|| "stand-ins ran, and only the real programs could tell".to_owned());
             let jobs: Vec<String> = jobs.iter().cloned().collect();

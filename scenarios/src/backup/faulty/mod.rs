@@ -23,6 +23,7 @@ use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -42,9 +43,9 @@ impl Scenario for BackupFaulty {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         match targets(deployment).next() {
-            None => Err("this overlay has no backup of a Redis Cluster or of JetStream that can be queried".to_owned()),
+            None => Err(Inapplicable::NotDeployed { component: Component::QueryableBackup }),
             Some(_) => Ok(()),
         }
     }

@@ -18,6 +18,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -40,14 +41,14 @@ impl<'a> Procedure<'a> {
     ///
     /// # Errors
     /// Why there is nothing to back up.
-    pub fn of(deployment: Deployment<'a>) -> Result<Self, String> {
+    pub fn of(deployment: Deployment<'a>) -> Result<Self, Inapplicable> {
         if let Some(target) = Target::find(deployment, is_postgres) {
             return Ok(Self::Documented(target));
         }
         let store = deployment.stores().find(|store| is_postgres(&store.kind));
-        let store = store.ok_or("this overlay has no PostgreSQL that clients use")?;
+        let store = store.ok_or(Inapplicable::NoStore { store_type: StoreType::Postgres })?;
         let workload = deployment.workload(&store.workload.value);
-        let workload = workload.ok_or_else(|| format!("this overlay has no workload for {}", store.name.value))?;
+        let workload = workload.ok_or_else(|| Inapplicable::NoWorkload { store: store.name.value.clone() })?;
         Ok(Self::OwnPrograms(store, workload))
     }
 }
@@ -68,12 +69,12 @@ impl Scenario for BackupPostgres {
         }
     }
 
-    fn applies(&self, deployment: Deployment<'_>) -> Result<(), String> {
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         Procedure::of(deployment).map(drop)
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let procedure = Procedure::of(ctx.deployment()).map_err(Error::harness)?;
+        let procedure = Procedure::of(ctx.deployment()).map_err(|_| Error::harness("no PostgreSQL to back up"))?;
         let is_to_moment = matches!(procedure, Procedure::Documented(target) if target.backup.is_to_moment());
         if !is_to_moment {
             ctx.note("recovery to a point in time is not applicable: the contract has no `{until}` in a restore");
@@ -109,7 +110,7 @@ mod tests {
         match Procedure::of(contract.deployment(None).unwrap()) {
             Ok(Procedure::Documented(target)) => format!("by {}", target.workload.name.value),
             Ok(Procedure::OwnPrograms(store, _)) => format!("by the programs of {}", store.name.value),
-            Err(why) => why,
+            Err(cause) => format!("{cause:?}"),
         }
     }
 
@@ -117,7 +118,7 @@ mod tests {
     fn a_documented_backup_is_used_and_otherwise_the_servers_own_programs() {
         assert_eq!(procedure(&load("gorax")), "by the programs of postgres");
         let mut contract = load("cordum");
-        assert_eq!(procedure(&contract), "this overlay has no PostgreSQL that clients use");
+        assert_eq!(procedure(&contract), "NoStore { store_type: Postgres }");
         // The same contract, if what it backs up were a PostgreSQL.
         let (store, workload) = (contract.backups[0].store.value.clone(), contract.backups[0].workload.value.clone());
         for found in contract.stores.iter_mut().filter(|found| found.name.value == store) {
