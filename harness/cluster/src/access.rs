@@ -146,8 +146,10 @@ impl Access {
         let asked = timeout(ANSWERS_WITHIN, self.client.apiserver_version()).await;
         match asked {
             Ok(Ok(version)) => Ok(version.git_version),
-            Ok(Err(error)) => Err(self.unreachable(&cause(&error))),
-            Err(_) => Err(self.unreachable(&format!("it does not answer within {} s", ANSWERS_WITHIN.as_secs()))),
+            Ok(Err(error)) => Err(self.unreachable(&cause(&error), explain::is_html_response(&error))),
+            Err(_) => {
+                Err(self.unreachable(&format!("it does not answer within {} s", ANSWERS_WITHIN.as_secs()), false))
+            }
         }
     }
 
@@ -164,9 +166,9 @@ impl Access {
         }
     }
 
-    fn unreachable(&self, why: &str) -> Error {
+    fn unreachable(&self, why: &str, is_html: bool) -> Error {
         let file = self.kubeconfig.display();
-        let (why, hint) = match explain::explain(&self.server, why, self.certificate_expired.as_deref()) {
+        let (why, hint) = match explain::explain(&self.server, why, is_html, self.certificate_expired.as_deref()) {
             Some((why, hint)) => (why, format!("{hint} in {file}")),
             None => (
                 why.to_owned(),
@@ -302,7 +304,7 @@ mod tests {
                 "renew",
             ),
         ] {
-            let error = access.unreachable(message);
+            let error = access.unreachable(message, false);
             assert!(error.message.contains("https://there:6443/") && error.message.contains(why), "{error}");
             assert!(error.hints[0].contains(hint), "{:?}", error.hints);
         }

@@ -67,8 +67,9 @@ const HTML: &str = "it answers with an HTML page, as a proxy or load balancer do
 pub const NOT_KUBERNETES: &str = "Failed to parse error data";
 
 /// Why an API server cannot be used, and a hint, to which the kubeconfig's name is appended. `cause` is the innermost
-/// error; `expired` is the client certificate's expiry date, if that has passed.
-pub fn explain(server: &str, cause: &str, expired: Option<&str>) -> Option<(String, &'static str)> {
+/// error; `is_html` is whether the response was an HTML page; `expired` is the client certificate's expiry date, if that
+/// has passed.
+pub fn explain(server: &str, cause: &str, is_html: bool, expired: Option<&str>) -> Option<(String, &'static str)> {
     let mentions = |texts: &[&str]| texts.iter().any(|text| cause.contains(text));
     if let Some(date) = expired.filter(|_| mentions(&REFUSES_CLIENT)) {
         return Some((format!("the client certificate expired on {date}"), "renew `client-certificate-data`"));
@@ -76,7 +77,7 @@ pub fn explain(server: &str, cause: &str, expired: Option<&str>) -> Option<(Stri
     if server.starts_with("http://") && mentions(&NEEDS_TLS) {
         return Some(("it seems to speak TLS only".to_owned(), "begin `server` with https://"));
     }
-    if cause.contains(HTML) {
+    if is_html {
         let hint =
             "see whether the API servers behind it run and whether it wants a login, or fix the address `server`";
         return Some((cause.to_owned(), hint));
@@ -85,11 +86,20 @@ pub fn explain(server: &str, cause: &str, expired: Option<&str>) -> Option<(Stri
     Some((why.to_owned(), hint))
 }
 
+/// Whether the server responded with an HTML page in place of a Kubernetes status.
+pub fn is_html_response(error: &kube::Error) -> bool {
+    matches!(error, kube::Error::Api(status) if status.reason == NOT_KUBERNETES && is_page(&status.message))
+}
+
+fn is_page(text: &str) -> bool {
+    text.trim_start().starts_with('<')
+}
+
 /// An error that did not come from Kubernetes, without the HTML that it may consist of.
 pub fn foreign(code: u16, text: &str) -> String {
     match text.trim() {
         "" => format!("an empty answer ({code})"),
-        page if page.starts_with('<') => format!("{HTML} ({code})"),
+        page if is_page(page) => format!("{HTML} ({code})"),
         text => format!("{text} ({code})"),
     }
 }
@@ -190,11 +200,11 @@ mod tests {
             (http, "Connection reset by peer (os error 104)", None, "TLS", "https://"),
             (http, "Client sent an HTTP request to an HTTPS server. (400)", None, "TLS", "https://"),
         ] {
-            let (found, advice) = explain(server, cause, expired).expect(cause);
+            let (found, advice) = explain(server, cause, cause == page.as_str(), expired).expect(cause);
             assert!(found.contains(why) && advice.contains(hint), "{cause}: {found}; {advice}");
         }
         for cause in ["Connection reset by peer (os error 104)", "Unauthorized (401 Unauthorized)"] {
-            assert_eq!(explain(https, cause, None), None);
+            assert_eq!(explain(https, cause, false, None), None);
         }
     }
 
