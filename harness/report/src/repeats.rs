@@ -5,7 +5,7 @@ use crate::text;
 use crate::text::metric;
 use crate::text::words::number;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Metric, Verdict};
+use gauntlet_core::{Check, Metric, Verdict};
 use std::time::Duration;
 
 /// All repetitions of one scenario.
@@ -18,6 +18,8 @@ pub struct Repeated {
     /// Names of the metrics, as [`Repetition::metrics`] has their values.
     pub metrics: Vec<String>,
     pub repetitions: Vec<Repetition>,
+    /// Whether the repetitions differ in their verdict, its reasons or their broken checks.
+    pub differs: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -49,11 +51,6 @@ impl Repeated {
             percent(low),
             percent(high)
         )
-    }
-
-    /// Whether the repetitions differ in verdict or findings.
-    pub fn differs(&self) -> bool {
-        self.repetitions.windows(2).any(|pair| pair[0].verdict != pair[1].verdict || pair[0].found != pair[1].found)
     }
 }
 
@@ -103,7 +100,19 @@ fn repeated(name: &str, outcomes: &[&ScenarioOutcome]) -> Repeated {
         judged: small(count(|verdict| !matches!(verdict, Verdict::Skipped { .. }))),
         repetitions: outcomes.iter().map(|outcome| repetition(outcome, &metrics)).collect(),
         metrics: metrics.into_iter().map(metric::title).collect(),
+        differs: outcomes.windows(2).any(|pair| !ended_alike(pair[0], pair[1])),
     }
+}
+
+fn ended_alike(one: &ScenarioOutcome, other: &ScenarioOutcome) -> bool {
+    match (&one.verdict, &other.verdict) {
+        (Verdict::Passed(_), Verdict::Passed(_)) => true,
+        _ => one.verdict == other.verdict && broken_checks(one) == broken_checks(other),
+    }
+}
+
+fn broken_checks(outcome: &ScenarioOutcome) -> Vec<&Check> {
+    outcome.observations.checks.iter().filter(|result| result.is_broken()).map(|result| &result.check).collect()
 }
 
 fn is_same(one: &Metric, other: &Metric) -> bool {
@@ -175,7 +184,7 @@ pub(crate) mod tests {
         let all = of(&repetitions());
         assert_eq!(all.len(), 1, "what ran once has no rate");
         assert_eq!(all[0].rate(), "2 of 3 passed: 67 %, between 21 and 94 % at 95 % confidence");
-        assert!(all[0].differs());
+        assert!(all[0].differs);
         let verdicts: Vec<&str> = all[0].repetitions.iter().map(|repetition| repetition.verdict).collect();
         assert_eq!(verdicts, ["passed", "failed", "passed"]);
         assert_eq!(all[0].repetitions[1].found, ["a replica takes over from the lost primary"]);
@@ -192,6 +201,6 @@ pub(crate) mod tests {
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];
         let all = of(&RunModel::of(&events.map(|event| Record::new(0, event))));
         assert_eq!(all[0].rate(), "no repetition was judged");
-        assert!(!all[0].differs());
+        assert!(!all[0].differs);
     }
 }

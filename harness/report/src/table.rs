@@ -200,7 +200,7 @@ fn continued(command: &str) -> String {
 /// A scenario's pass rate, and each repetition's result if they differ.
 fn repetitions(repeated: &Repeated) -> String {
     let mut text = format!("{}: {}\n", repeated.scenario, repeated.rate());
-    if !repeated.differs() {
+    if !repeated.differs {
         return text;
     }
     for repetition in &repeated.repetitions {
@@ -341,7 +341,8 @@ mod tests {
             Repetition { name: "a".into(), verdict, took: "1s".into(), metrics: vec![], found }
         };
         let both = ["failed", "inconclusive"].map(endless).into();
-        let repeated = Repeated { scenario: "a".into(), passed: 0, judged: 2, metrics: vec![], repetitions: both };
+        let repeated =
+            Repeated { scenario: "a".into(), passed: 0, judged: 2, metrics: vec![], repetitions: both, differs: true };
         let text = render(&every_verdict(), Path::new("reports/r"), false) + &repetitions(&repeated);
         assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
     }

@@ -309,16 +309,22 @@ impl Searched {
 
 /// Formats `part of whole`, without repeating an identical unit.
 fn share(part: u64, whole: u64) -> String {
-    let (part, whole) = (size(part), size(whole));
-    let same = part.rsplit_once(' ').zip(whole.rsplit_once(' ')).filter(|(part, whole)| part.1 == whole.1);
-    format!("{} of {whole}", same.map_or(part.as_str(), |(part, _)| part.0))
+    let ((number, unit), (_, unit_of_whole)) = (scaled(part), scaled(whole));
+    let part = if unit == unit_of_whole { number } else { size(part) };
+    format!("{part} of {}", size(whole))
 }
 
 fn size(bytes: u64) -> String {
+    let (number, unit) = scaled(bytes);
+    format!("{number} {unit}")
+}
+
+/// The number and the unit of a size.
+fn scaled(bytes: u64) -> (String, &'static str) {
     match bytes {
-        0..1024 => format!("{bytes} B"),
-        1024..1_048_576 => format!("{:.1} KiB", bytes as f64 / 1024.0),
-        _ => format!("{:.1} MiB", bytes as f64 / 1_048_576.0),
+        0..1024 => (bytes.to_string(), "B"),
+        1024..1_048_576 => (format!("{:.1}", bytes as f64 / 1024.0), "KiB"),
+        _ => (format!("{:.1}", bytes as f64 / 1_048_576.0), "MiB"),
     }
 }
 

@@ -157,7 +157,7 @@ fn stage((stage, detail, took): &(gauntlet_core::event::Stage, String, Option<u6
 }
 
 fn repeat(repeated: Repeated) -> RepeatView {
-    let (rate, differs) = (repeated.rate(), repeated.differs());
+    let (rate, differs) = (repeated.rate(), repeated.differs);
     let repetitions = if differs { repeated.repetitions } else { vec![] };
     RepeatView {
         name: repeated.scenario,
