@@ -1,10 +1,20 @@
-//! Findings: what checks observed, as data that reports turn into sentences. Free text is used only where nothing more
-//! structured exists: output of an API, a store or a program, an error, the last observed state during a wait, or the
-//! name and values of a compared property.
+//! Findings: what checks observed, as data that reports turn into sentences. These parts are still text:
+//!
+//! - Quoted output of an API, a store or a program.
+//! - Errors, also Gauntlet's own. An expired wait for a watched object is one, and so is the wait for a file on a shared
+//!   volume: they are [`Finding::Message`].
+//! - The last observed state of a wait, in Gauntlet's words: every `last_seen`, [`StartupCause::NotReady`] and
+//!   [`NotObserved::SymptomBefore`].
+//! - Names and values of compared properties: [`Finding::Value`] and [`Finding::Conformance`]. Some are English phrases,
+//!   such as `clients without TLS on port 4222` or `no rule has it`.
+//! - Labels of what was examined, such as a request, a container, a file with its size or a step of a restore.
+//! - What older versions recorded.
+//!
+//! No code branches on Gauntlet's own wording. Some code recognizes messages of Kubernetes, such as the scheduler's.
 
 mod not_observed;
 
-pub use not_observed::NotObserved;
+pub use not_observed::{NotObserved, Unserved};
 
 use crate::check::Situation;
 use crate::checkers::{Anomalies, Shortfall};
@@ -373,6 +383,10 @@ pub enum Finding {
         program: String,
         cause: NotSaved,
     },
+    /// The write-ahead log up to a recovery target is not archived.
+    NotArchived {
+        cause: NotArchived,
+    },
     /// A step of the documented restore that did not work.
     RestoreFailed {
         step: usize,
@@ -423,6 +437,10 @@ pub enum Finding {
     /// Why the control could not be shown to be clean.
     Unproven {
         reason: Box<Unproven>,
+    },
+    /// Symptoms of the contract that were looked for without their causes, and were absent.
+    SymptomsAbsent {
+        symptoms: Vec<String>,
     },
     /// Why the check could not reach a conclusion.
     NotObserved {
@@ -641,6 +659,16 @@ pub enum NotSaved {
     Empty,
     /// The program reported success, but this was printed instead of the file's size.
     UnknownSize { printed: String },
+}
+
+/// Why a write-ahead log is not archived.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum NotArchived {
+    /// The server's `archive_mode` is off.
+    Disabled,
+    /// This file was not archived in time. `last` is the last archived file; empty if there is none.
+    TimedOut { file: String, after_us: u64, last: String },
 }
 
 /// Files that were left behind.

@@ -127,8 +127,8 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         // The changes that must not be restored have to be archived too.
         let later = dataset.moment(target.backup.within.0).await?;
         let check = target.check(ctx, names::LOG_ARCHIVED).when(Situation::NoFault);
-        if let Some(why) = moment.unarchived.or(later.unarchived) {
-            ctx.record(check.broken(Finding::message(why)));
+        if let Some(cause) = moment.unarchived.or(later.unarchived) {
+            ctx.record(check.broken(Finding::NotArchived { cause }));
             return Ok(None);
         }
         ctx.record(check.held(Finding::AsExpected));

@@ -12,7 +12,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, PropertyDifference};
+use gauntlet_core::finding::{NotObserved, PropertyDifference, Unserved};
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
@@ -148,7 +148,7 @@ enum Evaluation {
     /// What was expected, and what was found.
     Different(&'static str, String),
     /// Inconclusive, with the reason.
-    Inconclusive(String),
+    Inconclusive(Unserved),
 }
 
 fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
@@ -210,17 +210,17 @@ fn serves_valid_token(one: &Exchange, asked: &[Exchange]) -> bool {
 fn seen(one: &Exchange, serves_valid_token: bool) -> Evaluation {
     let is_valid = one.shown == Some(Flaw::None);
     match &one.status {
-        Err(why) => Evaluation::Inconclusive(why.clone()),
-        Ok(status) if *status >= 500 || *status == 429 => Evaluation::Inconclusive(format!("status {status}")),
+        Err(why) => Evaluation::Inconclusive(Unserved::Error(why.clone())),
+        Ok(status) if *status >= 500 || *status == 429 => {
+            Evaluation::Inconclusive(Unserved::Status { status: *status })
+        }
         Ok(status) if is_valid && is_refusal(*status) => {
             Evaluation::Different("served", format!("refused with status {status}"))
         }
         Ok(status) if !is_valid && !is_refusal(*status) => {
             Evaluation::Different("refused", format!("served with status {status}"))
         }
-        Ok(status) if !serves_valid_token => Evaluation::Inconclusive(format!(
-            "status {status}, which is inconclusive because no request with a valid token was served"
-        )),
+        Ok(status) if !serves_valid_token => Evaluation::Inconclusive(Unserved::WithoutControl { status: *status }),
         Ok(_) => Evaluation::AsPromised,
     }
 }

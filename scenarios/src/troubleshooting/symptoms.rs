@@ -92,7 +92,7 @@ async fn try_group(
     group: &[&Symptom],
 ) -> Result<bool, Error> {
     ctx.phase(Phase::Control);
-    let (mut looks, mut states) = (Vec::new(), Vec::new());
+    let mut looks = Vec::new();
     for symptom in group {
         let look = Look::new(ctx, controller, symptom);
         // The sign may be left over from before: autoscalers have no metrics for pods that have just started.
@@ -102,11 +102,12 @@ async fn try_group(
             let finding = Finding::not_observed(NotObserved::SymptomBefore { state: before.state });
             ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).unknown(finding));
         } else {
+            ctx.note(format!("no sign of `{}`: {}", symptom.symptom.value, before.state));
             looks.push(look);
-            states.push(before.state);
         }
     }
-    let control = Control::Clean { finding: Finding::message(states.join("; ")) };
+    let symptoms = looks.iter().map(|look| look.symptom.symptom.value.clone()).collect();
+    let control = Control::Clean { finding: Finding::SymptomsAbsent { symptoms } };
     let (mut mistakes, mut nodes) = (Vec::new(), Vec::new());
     for look in &looks {
         match &look.symptom.cause {

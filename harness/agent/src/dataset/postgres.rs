@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use gauntlet_core::dataset::postgres::{OWN, RecoveryMoment};
+use gauntlet_core::duration::micros;
+use gauntlet_core::finding::NotArchived;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
@@ -109,9 +111,9 @@ pub async fn moment(within: Duration) -> Result<()> {
 }
 
 /// Switches the WAL segment and waits until it is archived. Returns the reason if it is not.
-async fn unarchived(client: &Client, within: Duration) -> Result<Option<String>> {
+async fn unarchived(client: &Client, within: Duration) -> Result<Option<NotArchived>> {
     if value(client, "SHOW archive_mode").await? == "off" {
-        return Ok(Some("archive_mode is off".to_owned()));
+        return Ok(Some(NotArchived::Disabled));
     }
     let file = value(client, "SELECT pg_walfile_name(pg_switch_wal())").await.context("the log cannot be switched")?;
     let until = Instant::now() + within;
@@ -121,8 +123,7 @@ async fn unarchived(client: &Client, within: Duration) -> Result<Option<String>>
             return Ok(None);
         }
         if Instant::now() >= until {
-            let seconds = within.as_secs();
-            return Ok(Some(format!("{file} was not archived within {seconds} s; the last archived file is {last:?}")));
+            return Ok(Some(NotArchived::TimedOut { file, after_us: micros(within), last }));
         }
         sleep(PAUSE).await;
     }

@@ -89,5 +89,5 @@ pub fn disabled_wal_archiving_is_reported() {
     require(&["pg_ctlcluster"]);
     let server = Server::start();
     let moment = AGENT.json(&["dataset", "postgres-moment", "--within-seconds", "1"], &server.env());
-    assert_eq!(moment["unarchived"], "archive_mode is off");
+    assert_eq!(moment["unarchived"]["kind"], "disabled");
 }

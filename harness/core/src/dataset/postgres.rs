@@ -1,6 +1,7 @@
 //! Tables and sequences of a PostgreSQL database, with digests of their rows.
 
 use super::{Change, Difference, Property};
+use crate::finding::NotArchived;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -40,7 +41,7 @@ pub struct RecoveryMoment {
     /// By the server's clock, as `recovery_target_time` takes it.
     pub time: String,
     /// Why the write-ahead log up to that time is not archived; `None` if it is.
-    pub unarchived: Option<String>,
+    pub unarchived: Option<NotArchived>,
 }
 
 impl PostgresDump {

@@ -57,7 +57,7 @@ pub enum NotObserved {
     /// Properties that TLS clients could not determine, each with the client's error, if there was one.
     NoTlsAnswer { properties: BTreeMap<String, Option<String>> },
     /// Requests that were neither served nor refused, with the result of each.
-    NotServed { requests: BTreeMap<String, String> },
+    NotServed { requests: BTreeMap<String, Unserved> },
     /// An external CA signed the client certificate in this Secret, so an expired one could not be issued.
     ForeignAuthority { secret: String },
     /// A symptom is already present without its cause, in this state.
@@ -94,4 +94,17 @@ pub enum NotObserved {
     NoPromtool,
     /// The output of `promtool` when it could not replay the cause of an alert.
     NotReplayed { message: String },
+}
+
+/// The result of a request that does not show whether tokens are checked.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Unserved {
+    /// A server error or a rate limit.
+    Status { status: u16 },
+    /// The request was refused, but no request with a valid token was served either.
+    WithoutControl { status: u16 },
+    /// The client's error. Older versions recorded every result as text.
+    #[serde(untagged)]
+    Error(String),
 }

@@ -4,7 +4,7 @@ use super::item::in_dataset;
 use super::words::{count, list, seconds, was};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::{Change, Difference, Property};
-use gauntlet_core::finding::{DatasetComparison, DatasetItems, JobEnd, LeftFiles, NotSaved};
+use gauntlet_core::finding::{DatasetComparison, DatasetItems, JobEnd, LeftFiles, NotArchived, NotSaved};
 
 pub fn job_end(end: &JobEnd) -> String {
     match end {
@@ -19,6 +19,15 @@ pub fn not_saved(cause: &NotSaved) -> String {
         NotSaved::Failed { exit_code, message } => format!("exited with code {exit_code}: {message}"),
         NotSaved::Empty => "reported success and saved nothing".to_owned(),
         NotSaved::UnknownSize { printed } => format!("left a file of unknown size: {printed}"),
+    }
+}
+
+pub fn not_archived(cause: &NotArchived) -> String {
+    match cause {
+        NotArchived::Disabled => "archive_mode is off".to_owned(),
+        NotArchived::TimedOut { file, after_us, last } => {
+            format!("{file} was not archived within {}; the last archived file is {last:?}", seconds(*after_us))
+        }
     }
 }
 

@@ -371,6 +371,11 @@ pub fn finding(finding: &Finding) -> String {
         }
         Finding::NoBackup => "there is no complete backup to restore from".to_owned(),
         Finding::NotSaved { program, cause } => format!("`{program}` {}", backup::not_saved(cause)),
+        Finding::NotArchived { cause } => backup::not_archived(cause),
+        Finding::SymptomsAbsent { symptoms } => {
+            let symptoms: Vec<String> = symptoms.iter().map(|symptom| format!("`{symptom}`")).collect();
+            format!("no sign of {} without the fault", list(&symptoms))
+        }
         Finding::Alert { state } => alert(state),
         Finding::JobsNotDone { of, states, late, limit_us } => jobs::not_done(*of, states, *late, *limit_us),
         Finding::NotObserved { reason } => not_observed(reason),

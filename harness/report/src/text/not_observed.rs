@@ -2,7 +2,7 @@
 
 use super::check::lasting;
 use super::words::{list, milliseconds, seconds};
-use gauntlet_core::finding::NotObserved;
+use gauntlet_core::finding::{NotObserved, Unserved};
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort};
 use std::collections::BTreeSet;
 
@@ -86,7 +86,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
             return answers.collect::<Vec<String>>().join("; ");
         }
         NotObserved::NotServed { requests } => {
-            let requests = requests.iter().map(|(request, what)| format!("{request}: {what}"));
+            let requests = requests.iter().map(|(request, what)| format!("{request}: {}", unserved(what)));
             return requests.collect::<Vec<String>>().join("; ");
         }
         NotObserved::ForeignAuthority { secret } => {
@@ -122,6 +122,16 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::NotReplayed { message } => return format!("promtool cannot replay its cause: {message}"),
     };
     text.to_owned()
+}
+
+fn unserved(result: &Unserved) -> String {
+    match result {
+        Unserved::Status { status } => format!("status {status}"),
+        Unserved::WithoutControl { status } => {
+            format!("status {status}, which is inconclusive because no request with a valid token was served")
+        }
+        Unserved::Error(message) => message.clone(),
+    }
 }
 
 /// Explains that the finding `seen` is inconclusive because the machine was overloaded.
@@ -195,6 +205,22 @@ mod tests {
             ),
             (ended, "http://a/ws: closed, and nginx would have waited"),
         ] {
+            assert_eq!(not_observed(&reason), expected);
+        }
+    }
+
+    #[test]
+    fn unserved_requests_are_read_as_data_and_as_recorded_text() {
+        for (result, expected) in [
+            (r#"{"kind": "status", "status": 503}"#, "a: status 503"),
+            (r#""status 503""#, "a: status 503"),
+            (
+                r#"{"kind": "without-control", "status": 401}"#,
+                "a: status 401, which is inconclusive because no request with a valid token was served",
+            ),
+        ] {
+            let recorded = format!(r#"{{"kind": "not-served", "requests": {{"a": {result}}}}}"#);
+            let reason: NotObserved = serde_json::from_str(&recorded).unwrap();
             assert_eq!(not_observed(&reason), expected);
         }
     }
