@@ -5,7 +5,7 @@ use super::affinity::{self, Visits};
 use super::proxy::Proxy;
 use super::routes::IDLE;
 use super::settings::{as_set, check, has};
-use super::table::{Annotations, Route};
+use super::table::{Annotations, Owner, Route};
 use super::{nginx, redirect, timeouts, tls_versions};
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::NotObserved;
@@ -25,7 +25,7 @@ const RETURNS: usize = 10;
 pub struct Promises<'a> {
     pub ctx: &'a ScenarioContext,
     pub proxy: &'a Proxy<'a>,
-    pub ingress: &'a str,
+    pub ingress: Owner<'a>,
     pub routes: &'a [&'a Route],
     pub wanted: &'a Annotations,
 }

@@ -4,7 +4,7 @@
 
 use super::nginx::configuration;
 use super::proxy::{Answer, Proxy};
-use super::table::{Route, routes};
+use super::table::{Owner, Route, routes, subject};
 use super::{affinity, credentials, settings, traefik};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -14,7 +14,7 @@ use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::ingress::NoSilence;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, Error, Finding, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -77,18 +77,18 @@ impl Scenario for IngressRoutes {
         credentials::deny_without(ctx, &mut routes).await;
         affinity::find_pods(&mut routes, ctx.deployed_objects(), &ctx.view().snapshot().pods);
         let began = Instant::now();
-        let ingresses: BTreeSet<(&str, &str)> = routes.iter().map(Route::owner).collect();
+        let ingresses: BTreeSet<Owner<'_>> = routes.iter().map(Route::owner).collect();
         let proxy = match Proxy::start(ctx, configuration(&routes)).await? {
             Ok(proxy) => proxy,
             Err(complaint) => {
-                for (_, ingress) in ingresses {
+                for ingress in ingresses {
                     ctx.record(check(ctx, ingress, names::ROUTES_ANSWER).broken(Finding::message(&complaint)));
                 }
                 return Ok(());
             }
         };
-        for (namespace, ingress) in ingresses {
-            let own: Vec<&Route> = routes.iter().filter(|route| route.owner() == (namespace, ingress)).collect();
+        for ingress in ingresses {
+            let own: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
             let mistakes: BTreeMap<String, MistakeKind> =
                 own.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
             let last_seen = silent(ctx, &proxy, &own).await;
@@ -113,11 +113,11 @@ impl Scenario for IngressRoutes {
     }
 }
 
-fn check(ctx: &ScenarioContext, ingress: &str, name: &str) -> Check {
-    let promised = ctx.deployment().ingresses().find(|promised| promised.name.value == ingress);
+fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str) -> Check {
+    let promised = ctx.deployment().ingresses().find(|promised| promised.name.value == ingress.1);
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
-    check.when(Situation::NoFault).about(Subject::workload(ingress))
+    check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 
 /// Why an answer proves nothing about the real program: a route leads to a port on which only its stand-in is known to
@@ -158,8 +158,8 @@ fn reason(status: u16) -> String {
 }
 
 /// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
-async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: &str, routes: &[&Route]) -> bool {
-    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress);
+async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
+    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress.1);
     let mut is_tried = false;
     let paths = promised.flat_map(|ingress| &ingress.routes).filter(|route| route.websocket).map(|route| &route.path);
     for path in paths {

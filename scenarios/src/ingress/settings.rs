@@ -6,11 +6,11 @@ use super::cors;
 use super::promises::Promises;
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
-use super::table::{ANNOTATIONS, Annotations, Route};
+use super::table::{ANNOTATIONS, Annotations, Owner, Route, subject};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
-use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, names, pattern};
+use gauntlet_core::{Check, CheckResult, Finding, Situation, expectation, names, pattern};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -21,11 +21,11 @@ use std::time::Duration;
 /// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
 
-pub fn check(ctx: &ScenarioContext, ingress: &str, name: &str, is_promised: impl Fn(&Ingress) -> bool) -> Check {
-    let mut promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress);
+pub fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str, is_promised: impl Fn(&Ingress) -> bool) -> Check {
+    let mut promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress.1);
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
-    check.when(Situation::NoFault).about(Subject::workload(ingress))
+    check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 
 pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
@@ -38,12 +38,13 @@ pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
 pub async fn annotations(
     ctx: &ScenarioContext,
     proxy: &Proxy<'_>,
-    ingress: &str,
+    ingress: Owner<'_>,
     routes: &[&Route],
     no_silence: Option<NoSilence>,
 ) {
     let Some(first) = routes.first() else { return };
-    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress);
+    let (_, name) = ingress;
+    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == name);
     let wanted = wanted(&first.annotations, promised.flat_map(|promised| &promised.annotations));
     Promises { ctx, proxy, ingress, routes, wanted: &wanted }.judge(no_silence).await;
     let preflights = cors::preflights(&wanted);
@@ -62,7 +63,7 @@ pub async fn annotations(
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
         ctx.remark(format!(
-            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load, since no endpoint of the contract \
+            "not judged: whether the rate limit of the Ingress {name} allows its clients' load, since no endpoint of the contract \
              has `requestsPerSecond` for its host"
         ));
     }
@@ -71,7 +72,7 @@ pub async fn annotations(
             ctx.record(limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
         Some(Limit { rate, .. }) => ctx.remark(format!(
-            "not judged: the rate limit of the Ingress {ingress}, since one client cannot reach {rate} requests per second"
+            "not judged: the rate limit of the Ingress {name}, since one client cannot reach {rate} requests per second"
         )),
         None => {}
     }
@@ -155,22 +156,29 @@ pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, lim
 
 /// Judges the certificates that the cluster has for the hosts of all Ingresses.
 pub async fn certificates(ctx: &ScenarioContext) {
-    let mut found: BTreeMap<String, BTreeMap<String, Vec<IngressMistake>>> = BTreeMap::new();
+    let mut judged = Vec::new();
     let mut hosts = certificates::hosts(ctx.deployed_objects());
     hosts.retain(|host| is_judged(ctx, host));
-    for host in hosts {
-        match mistakes(ctx, &host).await {
-            Ok(mistakes) => {
-                let of_ingress = found.entry(host.ingress).or_default();
-                of_ingress.extend((!mistakes.is_empty()).then_some((host.name, mistakes)));
-            }
+    for host in &hosts {
+        match mistakes(ctx, host).await {
+            Ok(mistakes) => judged.push((host, mistakes)),
             Err(why) => ctx.remark(format!("not judged: the certificate in the Secret {why}")),
         }
     }
-    for (ingress, mistakes) in found {
-        let check = check(ctx, &ingress, names::CERTIFICATE_FITS, |promised| promised.tls.is_some());
+    for (ingress, mistakes) in by_ingress(judged) {
+        let check = check(ctx, ingress, names::CERTIFICATE_FITS, |promised| promised.tls.is_some());
         ctx.record(as_set(&check, mistakes));
     }
+}
+
+/// For each Ingress with a judged host, the mistakes of those hosts that have any.
+fn by_ingress(judged: Vec<(&Host, Vec<IngressMistake>)>) -> BTreeMap<Owner<'_>, BTreeMap<String, Vec<IngressMistake>>> {
+    let mut found: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+    for (host, mistakes) in judged {
+        let of_ingress = found.entry((host.namespace.as_str(), host.ingress.as_str())).or_default();
+        of_ingress.extend((!mistakes.is_empty()).then(|| (host.name.clone(), mistakes)));
+    }
+    found
 }
 
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
@@ -207,6 +215,7 @@ async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMista
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::ingress::CertificateProblem;
 
     #[test]
     fn promised_annotations_override_differing_ones() {
@@ -224,5 +233,22 @@ mod tests {
         ] {
             assert_eq!(wanted(&deployed, promised.iter()), expected);
         }
+    }
+
+    #[test]
+    fn certificates_of_ingresses_with_one_name_in_two_namespaces_are_judged_separately() {
+        let host = |namespace: &str| Host {
+            ingress: "shop".to_owned(),
+            namespace: namespace.to_owned(),
+            name: "shop.example".to_owned(),
+            is_named: true,
+            secrets: vec!["tls".to_owned()],
+        };
+        let (a, b) = (host("a"), host("b"));
+        let mistake =
+            IngressMistake::Certificate { secret: "tls".to_owned(), problem: CertificateProblem::NoCertificate };
+        let found = by_ingress(vec![(&a, vec![]), (&b, vec![mistake])]);
+        let counts: Vec<(Owner<'_>, usize)> = found.iter().map(|(ingress, hosts)| (*ingress, hosts.len())).collect();
+        assert_eq!(counts, [(("a", "shop"), 0), (("b", "shop"), 1)]);
     }
 }

@@ -1,5 +1,6 @@
 //! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
 
+use gauntlet_core::Subject;
 use gauntlet_core::lint::{self, MistakeKind};
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
@@ -7,6 +8,9 @@ use std::collections::BTreeMap;
 
 /// Annotations of ingress-nginx without their prefix, such as `proxy-read-timeout`.
 pub type Annotations = BTreeMap<String, String>;
+
+/// The namespace and name of an Ingress or an IngressRoute.
+pub type Owner<'a> = (&'a str, &'a str);
 
 /// One path of one Ingress.
 #[derive(Debug, Clone, PartialEq)]
@@ -59,6 +63,12 @@ pub fn routes(objects: &[Value]) -> Vec<Route> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
     manifests.of_kind("Ingress").flat_map(|ingress| of_ingress(&manifests, ingress)).collect()
+}
+
+/// The subject of the checks of an object: its name, or `namespace/name` if several objects of its kind have that name.
+pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> Subject {
+    let same_name = objects.iter().filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
+    if same_name.count() > 1 { Subject::workload(format!("{namespace}/{name}")) } else { Subject::workload(name) }
 }
 
 fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
@@ -117,7 +127,7 @@ fn address(manifests: &Manifests<'_>, namespace: &str, backend: &Value) -> Optio
 
 impl Route {
     /// The namespace and name of its Ingress.
-    pub fn owner(&self) -> (&str, &str) {
+    pub fn owner(&self) -> Owner<'_> {
         (&self.namespace, &self.ingress)
     }
 
@@ -190,6 +200,19 @@ pub(super) mod tests {
             let mut objects = shop(&Value::Null, &json!([path("/", "Exact", "web")]));
             objects[1]["spec"]["tls"] = tls.clone();
             assert_eq!(routes(&objects)[0].is_tls, expected, "{tls}");
+        }
+    }
+
+    #[test]
+    fn a_subject_has_the_namespace_only_where_the_name_is_not_unique() {
+        let object = |kind: &str, namespace: &str, name: &str| json!({"kind": kind, "metadata": {"name": name, "namespace": namespace}});
+        for (other, expected) in [
+            (object("Ingress", "b", "shop"), "a/shop"),
+            (object("Ingress", "b", "blog"), "shop"),
+            (object("Service", "b", "shop"), "shop"),
+        ] {
+            let objects = [object("Ingress", "a", "shop"), other];
+            assert_eq!(subject(&objects, "Ingress", ("a", "shop")), Subject::workload(expected));
         }
     }
 }

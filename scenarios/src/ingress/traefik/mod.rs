@@ -12,7 +12,7 @@ mod table;
 use super::proxy::Proxy;
 use super::routes::{silent, undeclared};
 use super::settings::{answers_preflights, limits};
-use super::table::Route;
+use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
 use crate::workload::guest::Place;
 use gauntlet_core::contract::Deployment;
@@ -39,10 +39,14 @@ pub fn has_route(deployment: Deployment<'_>) -> bool {
     !promised(deployment, ROUTE, None).is_empty()
 }
 
-/// The contract's entries for objects of a kind, optionally filtered by name.
-fn promised<'a>(deployment: Deployment<'a>, kind: &str, name: Option<&str>) -> Vec<&'a ObjectFields> {
+/// The contract's entries for objects of a kind, optionally filtered by namespace and name.
+fn promised<'a>(deployment: Deployment<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
     let is_it = |it: &&ObjectFields| {
-        it.kind.value == kind && !it.absent && name.is_none_or(|name| it.name.as_deref().is_none_or(|its| its == name))
+        let is_meant = |(namespace, name): (&str, &str)| {
+            it.name.as_deref().is_none_or(|its| its == name)
+                && it.namespace.as_ref().is_none_or(|its| its.value == namespace)
+        };
+        it.kind.value == kind && !it.absent && object.is_none_or(is_meant)
     };
     deployment.objects().filter(is_it).collect()
 }
@@ -52,14 +56,15 @@ fn promised<'a>(deployment: Deployment<'a>, kind: &str, name: Option<&str>) -> V
 /// # Errors
 /// An API request failed.
 pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
-    let objects = Manifest::rendered(ctx.rendered_objects().await?);
+    let rendered = ctx.rendered_objects().await?;
+    let objects = Manifest::rendered(rendered);
     let manifests = Manifests::of(&objects);
     let pods = ctx.view().snapshot().pods;
     let instance = Instance::of(&manifests);
     let table = table::read(&manifests, &instance, &|namespace, selector| is_running(&pods, namespace, selector));
-    let is_asked = |rule: &&Rule| !matches!(rule.status, RuleStatus::Untested(_));
+    let routes = table.requested();
     remark_on_untested(ctx, &table.rules);
-    if !table.rules.iter().any(|rule| is_asked(&rule)) {
+    if routes.is_empty() {
         return Ok(false);
     }
     ctx.without_fault();
@@ -71,22 +76,20 @@ pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
             kinds.join(", ")
         ));
     }
-    let mut routes: BTreeMap<&str, Vec<&Rule>> = BTreeMap::new();
-    for rule in table.rules.iter().filter(is_asked) {
-        routes.entry(&rule.route.ingress).or_default().push(rule);
-    }
     let place = Place { namespace: instance.namespace, labels: instance.labels };
     let proxy = match Proxy::start_traefik(ctx, place, table.settings()).await {
         Ok(proxy) => proxy,
         Err(why) => {
-            for name in routes.keys() {
-                ctx.record(check(ctx, name, names::ROUTES_ANSWER).unknown(Finding::message(&why.message)));
+            for owner in routes.into_keys() {
+                let check = check(ctx, owner, &subject(rendered, ROUTE, owner), names::ROUTES_ANSWER);
+                ctx.record(check.unknown(Finding::message(&why.message)));
             }
             return Ok(true);
         }
     };
-    for (name, rules) in routes {
-        IngressRoute { ctx, proxy: &proxy, manifests: &manifests, name, rules }.judge().await;
+    for (owner, rules) in routes {
+        let subject = subject(rendered, ROUTE, owner);
+        IngressRoute { ctx, proxy: &proxy, manifests: &manifests, owner, subject, rules }.judge().await;
     }
     proxy.remove().await?;
     Ok(true)
@@ -109,26 +112,27 @@ fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
 }
 
 /// A check of an IngressRoute, under the promise that the contract has for it.
-fn check(ctx: &ScenarioContext, route: &str, name: &str) -> Check {
-    of_object(ctx, (ROUTE, route), route, name, expectation::INGRESS_ROUTES)
+fn check(ctx: &ScenarioContext, route: Owner<'_>, subject: &Subject, name: &str) -> Check {
+    of_object(ctx, (ROUTE, route), subject, name, expectation::INGRESS_ROUTES)
 }
 
 fn of_object(
     ctx: &ScenarioContext,
-    (kind, object): (&str, &str),
-    route: &str,
+    (kind, object): (&str, (&str, &str)),
+    subject: &Subject,
     name: &str,
     usual: Expectation,
 ) -> Check {
     let promise = promised(ctx.deployment(), kind, Some(object)).first().map_or(usual.id, |it| it.promise.as_str());
-    ctx.check(name, promise).when(Situation::NoFault).about(Subject::workload(route))
+    ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
 }
 
 struct IngressRoute<'a> {
     ctx: &'a ScenarioContext,
     proxy: &'a Proxy<'a>,
     manifests: &'a Manifests<'a>,
-    name: &'a str,
+    owner: Owner<'a>,
+    subject: Subject,
     rules: Vec<&'a Rule>,
 }
 
@@ -144,39 +148,40 @@ impl IngressRoute<'_> {
         }
         let answering: Vec<&Route> =
             own.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
-        let check = check(self.ctx, self.name, names::ROUTES_ANSWER);
+        let check = check(self.ctx, self.owner, &self.subject, names::ROUTES_ANSWER);
         self.ctx.record(match undeclared(self.ctx, &own) {
             _ if !last_seen.is_empty() => check.broken(Finding::SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
             Some(why) => check.not_judged(why),
             None => check.held(Finding::AsExpected),
         });
         if let Some(first) = answering.first() {
-            for name in self.middlewares() {
-                self.middleware(&name, first, &answering).await;
+            for (namespace, name) in self.middlewares() {
+                self.middleware(&namespace, &name, first, &answering).await;
             }
         }
     }
 
-    /// The route's middlewares: those deployed and those in the contract.
-    fn middlewares(&self) -> BTreeSet<String> {
-        let entries = promised(self.ctx.deployment(), ROUTE, Some(self.name));
+    /// The namespaces and names of the route's middlewares: those deployed and those in the contract.
+    fn middlewares(&self) -> BTreeSet<(String, String)> {
+        let entries = promised(self.ctx.deployment(), ROUTE, Some(self.owner));
         let rules = entries
             .into_iter()
             .flat_map(|it| [&it.has, &it.exactly])
             .flat_map(|fields| list(&fields["spec"], "routes"));
-        let names = rules.flat_map(|rule| list(rule, "middlewares")).filter_map(|it| it["name"].as_str());
+        let listed = rules.flat_map(|rule| table::middlewares_of(self.owner.0, rule));
         let own = self.rules.iter().flat_map(|rule| &rule.middlewares).cloned();
-        names.map(str::to_owned).chain(own).collect()
+        listed.chain(own).collect()
     }
 
-    async fn middleware(&self, name: &str, first: &Route, answering: &[&Route]) {
-        let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some(name));
+    async fn middleware(&self, namespace: &str, name: &str, first: &Route, answering: &[&Route]) {
+        let entries = promised(self.ctx.deployment(), MIDDLEWARE, Some((namespace, name)));
         let entries = entries.into_iter().flat_map(|it| [&it.has, &it.exactly]);
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
-        let deployed = self.manifests.of_kind(MIDDLEWARE).find(|it| it.name() == name);
+        let deployed = self.manifests.of_kind(MIDDLEWARE).find(|it| (it.namespace(), it.name()) == (namespace, name));
         let deployed = deployed.map_or(&Value::Null, |it| &it.object["spec"]);
-        let check =
-            |check: &str| of_object(self.ctx, (MIDDLEWARE, name), self.name, check, expectation::INGRESS_SETTINGS);
+        let check = |check: &str| {
+            of_object(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, expectation::INGRESS_SETTINGS)
+        };
         let wanted = meant::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {

@@ -3,7 +3,7 @@
 //! Rules: doc.traefik.io/traefik/routing/providers/kubernetes-crd
 
 use super::instance::Instance;
-use crate::ingress::table::{Annotations, PathKind, Route, service_of};
+use crate::ingress::table::{Annotations, Owner, PathKind, Route, service_of};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::{Map, Value, json};
@@ -41,8 +41,8 @@ pub enum RuleStatus {
 pub struct Rule {
     pub route: Route,
     pub status: RuleStatus,
-    /// The names of its middlewares.
-    pub middlewares: Vec<String>,
+    /// The namespaces and names of its middlewares.
+    pub middlewares: Vec<(String, String)>,
 }
 
 /// All rules, and the Traefik configuration that serves them.
@@ -77,7 +77,25 @@ pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(
     reader.table
 }
 
+/// The namespaces and names of the middlewares that a rule in the namespace `from` refers to.
+pub fn middlewares_of(from: &str, rule: &Value) -> Vec<(String, String)> {
+    let named = |reference: &Value| {
+        let namespace = reference["namespace"].as_str().filter(|name| !name.is_empty()).unwrap_or(from);
+        Some((namespace.to_owned(), reference["name"].as_str()?.to_owned()))
+    };
+    list(rule, "middlewares").filter_map(named).collect()
+}
+
 impl Table {
+    /// The rules to request, by their IngressRoute.
+    pub fn requested(&self) -> BTreeMap<Owner<'_>, Vec<&Rule>> {
+        let mut routes: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for rule in self.rules.iter().filter(|rule| !matches!(rule.status, RuleStatus::Untested(_))) {
+            routes.entry(rule.route.owner()).or_default().push(rule);
+        }
+        routes
+    }
+
     /// Traefik's configuration file. JSON is valid YAML.
     pub fn settings(&self) -> String {
         // Traefik refuses empty sections.
@@ -93,8 +111,7 @@ impl Reader<'_> {
         let matched = rule["match"].as_str().unwrap_or_default();
         let example = example(matched);
         let (host, path) = example.clone().unwrap_or_default();
-        let names = list(rule, "middlewares").filter_map(|it| it["name"].as_str());
-        let middlewares: Vec<String> = names.map(str::to_owned).collect();
+        let middlewares = middlewares_of(route.namespace(), rule);
         let (status, backend) = match self.router(route, at, rule) {
             Err(status) => (status, String::new()),
             Ok(_) if example.is_none() => {
@@ -371,6 +388,22 @@ mod tests {
         ] {
             let expected = expected.map(|(host, path)| (host.map(str::to_owned), path.to_owned()));
             assert_eq!(example(rule), expected, "{rule}");
+        }
+    }
+
+    #[test]
+    fn routes_with_one_name_in_two_namespaces_have_their_own_rules_and_middlewares() {
+        let route = |namespace: &str| {
+            let rule = json!({"match": "Host(`a.example`)", "middlewares": [{"name": "limit"}]});
+            json!({"kind": "IngressRoute", "metadata": {"name": "shop", "namespace": namespace}, "spec": {"routes": [rule]}})
+        };
+        let manifests = Manifest::rendered(&[route("a"), route("b")]);
+        let table = read(&Manifests::of(&manifests), &Instance::default(), &|_, _| false);
+        let requested = table.requested();
+        for namespace in ["a", "b"] {
+            let rules = &requested[&(namespace, "shop")];
+            assert_eq!(rules.len(), 1);
+            assert_eq!(rules[0].middlewares, [(namespace.to_owned(), "limit".to_owned())]);
         }
     }
 }
