@@ -69,11 +69,6 @@ impl Store {
         self.inner.read().revision
     }
 
-    /// The newest revision that watches can no longer start from.
-    pub fn compacted(&self) -> u64 {
-        self.inner.read().log.compacted
-    }
-
     pub fn get(&self, resource: &GroupResource, namespace: &str, name: &str) -> Option<Object> {
         let key = ObjectKey::new(namespace, name);
         self.inner.read().objects.get(resource)?.get(&key).cloned()
@@ -91,6 +86,22 @@ impl Store {
                 .collect(),
         });
         (objects, inner.revision)
+    }
+
+    /// Like [`Self::list`], with the objects as they were at a past revision. `None` if the log no longer reaches it.
+    pub fn list_at(&self, resource: &GroupResource, namespace: Option<&str>, revision: u64) -> Option<Vec<Object>> {
+        let (current, _) = self.list(resource, namespace);
+        let mut objects: BTreeMap<ObjectKey, Object> = current.into_iter().map(|o| (ObjectKey::of(&o), o)).collect();
+        // The log is read after the list, so it has every write that the list reflects. Reverting newer ones is harmless.
+        let (later, _) = self.events_since(resource, namespace, revision).ok()?;
+        for event in later.into_iter().rev() {
+            let key = ObjectKey::of(&event.object);
+            match event.previous {
+                Some(previous) => objects.insert(key, previous),
+                None => objects.remove(&key),
+            };
+        }
+        Some(objects.into_values().collect())
     }
 
     /// Every resource that has ever held an object.
@@ -282,6 +293,20 @@ mod tests {
         assert_eq!(store.list(&PODS, None).0.len(), 2);
     }
 
+    #[test]
+    fn a_list_at_a_past_revision_has_no_later_write() {
+        let store = Store::default();
+        store.create(&PODS, object("changed")).unwrap();
+        store.create(&PODS, object("deleted")).unwrap();
+        let (before, revision) = store.list(&PODS, Some("ns"));
+        for n in 0..2 {
+            store.update(&PODS, "ns", "changed", |o| Ok(json!({"metadata": o["metadata"], "n": n}))).unwrap();
+        }
+        store.delete(&PODS, "ns", "deleted", |_| Ok(())).unwrap();
+        store.create(&PODS, object("created")).unwrap();
+        assert_eq!(store.list_at(&PODS, Some("ns"), revision), Some(before));
+    }
+
     #[tokio::test]
     async fn watchers_see_later_writes_of_their_resource_in_order() {
         let store = Arc::new(Store::default());
@@ -305,6 +330,8 @@ mod tests {
             store.create(&PODS, object(&n.to_string())).unwrap();
         }
         assert_eq!(store.watch(&PODS, None, from).err().map(|s| s.code), Some(410));
+        assert!(store.list_at(&PODS, None, from).is_none());
+        assert_eq!(store.list_at(&PODS, None, from + 1).map(|objects| objects.len()), Some(1));
         let mut watcher = store.watch(&PODS, None, from + 1).unwrap();
         assert_eq!(watcher.try_next().unwrap().map(|e| e.revision), Some(from + 2));
     }

@@ -9,7 +9,9 @@ use embedded_apimachinery::{Actor, Api as _};
 use futures::StreamExt;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, Service};
-use kube::api::{AttachParams, DeleteParams, EvictParams, ListParams, LogParams, Patch, PatchParams, PostParams};
+use kube::api::{
+    AttachParams, DeleteParams, EvictParams, ListParams, LogParams, Patch, PatchParams, PostParams, VersionMatch,
+};
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, Client};
 use serde_json::json;
@@ -108,6 +110,26 @@ async fn lists_come_in_pages() {
     let second = maps.list(&ListParams::default().limit(2).continue_token(&token)).await.expect("there is a page");
     assert_eq!(second.items.len(), 1);
     assert_eq!(second.metadata.continue_, None);
+}
+
+#[tokio::test]
+async fn every_page_of_an_exact_list_is_of_the_requested_version() {
+    let server = support::start().await;
+    let maps: Api<ConfigMap> = Api::namespaced(server.client.clone(), "default");
+    for name in ["a", "b"] {
+        maps.create(&PostParams::default(), &config_map(name)).await.expect("it is created");
+    }
+    let before = maps.list(&ListParams::default()).await.expect("there is a list");
+    let version = before.metadata.resource_version.expect("it has a version");
+    for name in ["a", "b"] {
+        maps.delete(name, &DeleteParams::default()).await.expect("it is deleted");
+    }
+    let exact = ListParams::default().at(&version).matching(VersionMatch::Exact).limit(1);
+    let first = maps.list(&exact).await.expect("there is a page");
+    assert_eq!(first.metadata.resource_version, Some(version));
+    let token = first.metadata.continue_.expect("there is more");
+    let rest = maps.list(&ListParams::default().continue_token(&token)).await.expect("there is a page");
+    assert_eq!([first.items, rest.items].concat(), before.items);
 }
 
 #[tokio::test]

@@ -196,6 +196,14 @@ mod tests {
     }
 
     #[test]
+    fn an_exact_match_needs_a_version_other_than_zero() {
+        for (version, expected) in [("", Some(422)), ("&resourceVersion=0", Some(422)), ("&resourceVersion=7", None)] {
+            let query = Query::parse(&format!("resourceVersionMatch=Exact{version}"));
+            assert_eq!(ListQuery::parse(&query, false).err().map(|error| error.code), expected, "{version}");
+        }
+    }
+
+    #[test]
     fn limits_are_numbers() {
         let error = ListQuery::parse(&Query::parse("limit=x"), false).unwrap_err();
         assert_eq!(error.message, "strconv.ParseInt: parsing \"x\": invalid syntax");

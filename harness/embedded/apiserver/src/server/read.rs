@@ -30,15 +30,7 @@ pub async fn list(server: &Server, call: &Call, resource: &Resource, show: &Show
     let query = ListQuery::parse(&call.query, false)?;
     fields::check(resource, &query.fields)?;
     if !query.version.is_empty() && query.continue_token.is_none() {
-        let version = parse_version(&query.version)?;
-        wait_for_version(server, version).await?;
-        // Only the current state is stored, so an older list cannot be returned exactly.
-        if query.version_match == "Exact"
-            && version < server.api.store.revision()
-            && version <= server.api.store.compacted()
-        {
-            return Err(Status::expired("The resourceVersion for the provided list is too old."));
-        }
+        wait_for_version(server, parse_version(&query.version)?).await?;
     }
     let selection = Selection { labels: query.labels.clone(), fields: query.fields.clone() };
     let (objects, meta) = page(server, resource, call.list_namespace(resource), &selection, &query)?;
@@ -53,13 +45,8 @@ fn page(
     selection: &Selection,
     query: &ListQuery,
 ) -> Result<(Vec<Object>, ListMeta)> {
-    let (mut objects, revision) = server.api.store.list(resource.stored_id(), namespace);
+    let (mut objects, revision) = snapshot(server, resource, namespace, query)?;
     let mut meta = ListMeta { revision, ..ListMeta::default() };
-    if let Some(token) = &query.continue_token {
-        let (started, after) = decode_token(token)?;
-        meta.revision = started;
-        objects.retain(|o| ObjectKey::of(o) > after);
-    }
     if !selection.is_everything() {
         objects.retain(|o| selection.matches(o));
     }
@@ -71,6 +58,31 @@ fn page(
         meta.continue_token = objects.last().map(|last| encode_token(meta.revision, &ObjectKey::of(last)));
     }
     Ok((objects, meta))
+}
+
+/// The objects that no earlier page had, and their revision: that of the first page, the exact one requested, or else
+/// the newest.
+fn snapshot(
+    server: &Server,
+    resource: &Resource,
+    namespace: Option<&str>,
+    query: &ListQuery,
+) -> Result<(Vec<Object>, u64)> {
+    let at = |revision: u64, too_old: &str| {
+        server.api.store.list_at(resource.stored_id(), namespace, revision).ok_or_else(|| Status::expired(too_old))
+    };
+    if let Some(token) = &query.continue_token {
+        let (revision, after) = decode_token(token)?;
+        let mut objects =
+            at(revision, "The provided continue parameter is too old to display a consistent list result.")?;
+        objects.retain(|o| ObjectKey::of(o) > after);
+        return Ok((objects, revision));
+    }
+    if query.version_match == "Exact" {
+        let revision = parse_version(&query.version)?;
+        return Ok((at(revision, "The resourceVersion for the provided list is too old.")?, revision));
+    }
+    Ok(server.api.store.list(resource.stored_id(), namespace))
 }
 
 fn encode_token(revision: u64, after: &ObjectKey) -> String {
