@@ -12,6 +12,7 @@ use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use std::fmt;
 use std::time::Duration;
 
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
@@ -38,6 +39,37 @@ struct Answer {
     status: u16,
     #[serde(default)]
     body: Option<String>,
+}
+
+/// Why a status request does not show that a job is done.
+#[derive(Debug)]
+enum NotDone {
+    /// The job is in this other state.
+    State(String),
+    /// The request gave no state, for this reason.
+    Unknown(String),
+}
+
+impl NotDone {
+    /// Describes the waiting job.
+    ///
+    /// # Errors
+    /// Its state is unknown, so it may be done.
+    fn waiting(&self) -> Result<String, Error> {
+        match self {
+            Self::State(_) => Ok(self.to_string()),
+            Self::Unknown(_) => Err(Error::harness(self.to_string())),
+        }
+    }
+}
+
+impl fmt::Display for NotDone {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::State(state) => write!(f, "the job is {state}"),
+            Self::Unknown(why) => write!(f, "cannot read the state of the job: {why}"),
+        }
+    }
 }
 
 impl<'a> Controller<'a> {
@@ -95,18 +127,14 @@ impl<'a> Controller<'a> {
     /// Submits a job. Returns `None` if it completes in time, or else its last state.
     ///
     /// # Errors
-    /// The job was not accepted, so it does not count as waiting.
+    /// The job was not accepted or its last status request failed, so it does not count as waiting.
     pub async fn waiting_job(&self, pipeline: &Pipeline) -> Result<Option<String>, Error> {
         let accepted = self.ask(&pipeline.submit_url, &["--post", "--body"]).await.map_err(Error::harness)?;
         let id = accepted["id"].as_str().ok_or_else(|| Error::harness("a job was accepted without an id"))?;
         let url = pipeline.status_url.replace("{id}", id);
-        let look = async || {
-            let job = self.ask(&url, &["--body"]).await?;
-            let state = job["state"].as_str().unwrap_or_default();
-            if state.eq_ignore_ascii_case(&pipeline.done_state) { Ok(()) } else { Err(format!("the job is {state}")) }
-        };
+        let look = async || expect_done(self.ask(&url, &["--body"]).await, &pipeline.done_state);
         let done = self.ctx.poll_until("a job to be done", JOB_WAITS_AFTER, look).await;
-        Ok(done.err().map(|late| late.last_seen))
+        done.err().map(|late| late.last_seen.waiting()).transpose()
     }
 
     /// Requests a Service's URL and parses the JSON response.
@@ -133,6 +161,13 @@ impl<'a> Controller<'a> {
     }
 }
 
+/// Checks that the answer to a status request shows a job that is done.
+fn expect_done(answer: Result<Value, String>, done_state: &str) -> Result<(), NotDone> {
+    let job = answer.map_err(NotDone::Unknown)?;
+    let state = job["state"].as_str().ok_or_else(|| NotDone::Unknown("the answer has no `state`".to_owned()))?;
+    if state.eq_ignore_ascii_case(done_state) { Ok(()) } else { Err(NotDone::State(state.to_owned())) }
+}
+
 /// Name, namespace and port of the Service that `http://name.namespace.svc:port/…` leads to.
 fn address(url: &str) -> Option<(&str, &str, u16)> {
     let authority = url.strip_prefix("http://")?.split('/').next()?;
@@ -154,6 +189,19 @@ mod tests {
             ("http://web/jobs", None),
         ] {
             assert_eq!(address(url), expected, "{url}");
+        }
+    }
+
+    #[test]
+    fn a_job_waits_only_if_its_state_was_read() {
+        for (answer, expected) in [
+            (Ok(json!({"state": "DONE"})), None),
+            (Ok(json!({"state": "pending"})), Some(true)),
+            (Ok(json!({})), Some(false)),
+            (Err("status 503".to_owned()), Some(false)),
+        ] {
+            let not_done = expect_done(answer, "done").err();
+            assert_eq!(not_done.as_ref().map(|it| it.waiting().is_ok()), expected, "{not_done:?}");
         }
     }
 }
