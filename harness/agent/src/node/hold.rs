@@ -39,8 +39,13 @@ impl Holds {
     }
 
     /// # Errors
-    /// The container has no process on this node, or a process cannot be killed.
+    /// The container has no process on this node, a process cannot be killed, or the hold cannot be persisted. The
+    /// container is then not held.
     pub fn hold(&mut self, proc: &Path, container: Container) -> Result<()> {
+        self.hold_with(proc, container, |victim| signal(victim, Signal::SIGKILL))
+    }
+
+    fn hold_with(&mut self, proc: &Path, container: Container, kill: impl Fn(&Process) -> Result<()>) -> Result<()> {
         if self.held.contains_key(&container) {
             return Ok(());
         }
@@ -49,13 +54,14 @@ impl Holds {
         if victims.is_empty() {
             bail!("no process of container {} of pod {} is on this node", container.container, container.pod);
         }
-        self.held.insert(container, None);
-        self.persist()?;
         self.looked = Instant::now();
-        for victim in victims {
-            signal(&victim, Signal::SIGKILL)?;
+        victims.iter().try_for_each(kill)?;
+        self.held.insert(container.clone(), None);
+        let persisted = self.persist();
+        if persisted.is_err() {
+            self.held.remove(&container);
         }
-        Ok(())
+        persisted
     }
 
     /// Sends SIGSTOP to new processes in held containers.
@@ -136,5 +142,27 @@ fn signal(process: &Process, signal: Signal) -> Result<()> {
     match kill(Pid::from_raw(process.pid), signal) {
         Ok(()) | Err(Errno::ESRCH) => Ok(()),
         Err(error) => Err(error).with_context(|| format!("cannot send {signal} to process {}", process.pid)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_container_is_held_only_once_it_is_killed() {
+        let proc = tempfile::tempdir().unwrap();
+        let (folder, file) = (proc.path().join("7"), proc.path().join("held.json"));
+        std::fs::create_dir(&folder).unwrap();
+        std::fs::write(folder.join("stat"), "7 (redis-server) S 1").unwrap();
+        std::fs::write(folder.join("mountinfo"), "22 1 8:1 /kubelet/pods/u/containers/redis/0a /dev/x rw").unwrap();
+        let container = Container { pod: "u".into(), container: "redis".into() };
+        let mut holds = Holds::new(file.clone());
+        for _ in 0..2 {
+            let failed = holds.hold_with(proc.path(), container.clone(), |_| Err(Errno::EPERM.into()));
+            assert!(failed.is_err() && holds.held.is_empty() && !file.exists());
+        }
+        holds.hold_with(proc.path(), container.clone(), |_| Ok(())).unwrap();
+        assert!(holds.held.contains_key(&container) && file.exists());
     }
 }
