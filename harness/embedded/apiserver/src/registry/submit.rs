@@ -1,6 +1,6 @@
 //! In-process validation of objects, for checking manifests without a cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use embedded_apimachinery::resource::{NAMESPACES, RUNTIME_CLASSES, SERVICE_ACCOUNTS};
@@ -78,7 +78,24 @@ impl ApiServer {
         versions::to_stored(&resource, &target, &mut object);
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
         let namespace = if resource.namespaced { namespace.as_str() } else { "" };
-        self.create_object(&target, namespace, object, &WriteOptions::default()).map(drop)
+        let (name, labels) = (object::name(&object).to_owned(), object::labels(&object));
+        match self.create_object(&target, namespace, object, &WriteOptions::default()) {
+            Err(status) if status.is_already_exists() && target.id == NAMESPACES => {
+                self.label_namespace(&name, &labels)
+            }
+            created => created.map(drop),
+        }
+    }
+
+    /// Adds labels to a namespace that was created in advance. Pod Security Admission validates and enforces them.
+    fn label_namespace(&self, name: &str, labels: &BTreeMap<String, String>) -> Result<()> {
+        let mut add = |namespace: &mut Value| {
+            for (key, value) in labels {
+                object::set_label(namespace, key, value);
+            }
+            Ok(())
+        };
+        self.modify(&Actor::system("gauntlet"), &NAMESPACES, "", name, "", &mut add).map(drop)
     }
 }
 
@@ -108,6 +125,24 @@ mod tests {
             let rejection = refused.first().map(|(_, message)| message.as_str());
             assert_eq!(rejection.is_some(), expected.is_some(), "{rejection:?} {object}");
             assert!(expected.is_none_or(|expected| rejection.unwrap().contains(expected)), "{rejection:?}");
+        }
+    }
+
+    #[test]
+    fn pod_security_labels_of_namespaces_are_validated_and_enforced() {
+        for (name, level, expected) in [
+            ("shop", "privileged", None),
+            ("shop", "baseline", Some((0, "violates PodSecurity"))),
+            ("default", "baseline", Some((0, "violates PodSecurity"))),
+            ("shop", "strict", Some((1, "Invalid value"))),
+        ] {
+            let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "web", "namespace": name},
+                "spec": {"hostPID": true, "containers": [{"name": "web", "image": "web:1"}]}});
+            let namespace = json!({"apiVersion": "v1", "kind": "Namespace",
+                "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": level}}});
+            let refused = refusals(&[pod, namespace]);
+            assert_eq!(refused.len(), usize::from(expected.is_some()), "{name} {level}: {refused:?}");
+            assert!(expected.is_none_or(|(at, text)| refused[0].0 == at && refused[0].1.contains(text)), "{refused:?}");
         }
     }
 
