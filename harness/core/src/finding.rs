@@ -131,6 +131,9 @@ pub enum Finding {
     /// Outcomes of operations that must not be acknowledged.
     Refusals {
         refused: u64,
+        /// Those that timed out or lost their connection. Where this is absent, `refused` includes them.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        unanswered: Option<u64>,
         acknowledged: u64,
     },
 

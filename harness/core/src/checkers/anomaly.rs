@@ -180,7 +180,9 @@ pub enum Counted {
     /// Reads that were answered.
     Reads,
     Publishes,
-    RefusedPublishes,
+    /// Publishes that were refused or got no answer.
+    #[serde(alias = "refused-publishes")]
+    UnacknowledgedPublishes,
     /// Messages whose acknowledgement the server confirmed.
     Acknowledgements,
     Jobs,

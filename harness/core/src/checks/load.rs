@@ -20,7 +20,7 @@ use crate::verdict::Control;
 /// Fewer operations than this are insufficient.
 const NEEDED: u64 = 20;
 
-/// The minimum number of refused publishes for a conclusive result.
+/// The minimum number of unacknowledged publishes for a conclusive result.
 pub const REFUSALS_NEEDED: u64 = 5;
 
 /// Operations shown on each side of the moment at which a promise was broken.
@@ -270,23 +270,26 @@ impl Latency {
 }
 
 impl Refusals {
+    /// A publish without an answer is unacknowledged like a refused one: NATS need not answer without a quorum.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let check = self.check.named(names::NOTHING_ACKNOWLEDGED);
         let Some(history) = history else { return check.unknown(no_history(&self.client)) };
-        let is_refused = |attempt: &&Attempt| {
+        let is_unacknowledged = |attempt: &&Attempt| {
             matches!(&attempt.op, Operation::NatsPublish { stream, .. } if *stream == self.stream)
                 && !attempt.is_ok()
                 && (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us)
         };
-        let refused = history.attempts.iter().filter(is_refused).count() as u64;
+        let unacknowledged: Vec<&Attempt> = history.attempts.iter().filter(is_unacknowledged).collect();
+        let seen = unacknowledged.len() as u64;
+        let refused = unacknowledged.iter().filter(|attempt| attempt.outcome.is_without_effect()).count() as u64;
         let acked = nats::acked_without_quorum(history, &self.stream, &[self.window]);
-        let finding = Finding::Refusals { refused, acknowledged: acked.len() as u64 };
+        let finding = Finding::Refusals { refused, unanswered: Some(seen - refused), acknowledged: acked.len() as u64 };
         if !acked.is_empty() {
             return at_first(check.broken(finding), history, &self.client, &acked);
         }
-        if refused < REFUSALS_NEEDED {
-            let operations = Counted::RefusedPublishes;
-            let shortfall = Shortfall::TooFew { operations, seen: refused, needed: REFUSALS_NEEDED };
+        if seen < REFUSALS_NEEDED {
+            let operations = Counted::UnacknowledgedPublishes;
+            let shortfall = Shortfall::TooFew { operations, seen, needed: REFUSALS_NEEDED };
             return check.unknown(Finding::insufficient(shortfall));
         }
         check.held(finding)

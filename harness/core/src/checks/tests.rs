@@ -238,6 +238,16 @@ fn without_a_quorum_no_publish_is_acknowledged() {
     }
 }
 
+#[test]
+fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
+    let outcome = |n: u64| if n < 2 { OperationOutcome::Failed } else { OperationOutcome::Unknown };
+    let attempts = (0..6).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome(n))).collect();
+    let history = history(attempts, vec![], stream());
+    let checked = refusals().check(|_| Some(&history));
+    assert_eq!(outcomes(&checked), [Outcome::Held]);
+    assert_eq!(checked.results[0].finding, Finding::Refusals { refused: 2, unanswered: Some(4), acknowledged: 0 });
+}
+
 fn needs_quorum() -> CheckInput {
     let (client, group) = ("etcd".to_owned(), OperationGroup::Service("writes".into()));
     let window = TimeWindow { from_us: 100, to_us: 200 };

@@ -150,7 +150,7 @@ fn counted(counted: &Counted) -> String {
         Counted::Transfers => "transfers were committed".to_owned(),
         Counted::Reads => "reads were answered".to_owned(),
         Counted::Publishes => "publishes were acknowledged".to_owned(),
-        Counted::RefusedPublishes => "publishes were refused".to_owned(),
+        Counted::UnacknowledgedPublishes => "publishes were refused or got no answer".to_owned(),
         Counted::Acknowledgements => "message acknowledgements were confirmed".to_owned(),
         Counted::Jobs => "jobs were accepted".to_owned(),
         Counted::Evictions => "evictions were requested".to_owned(),

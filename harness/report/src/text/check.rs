@@ -310,8 +310,9 @@ pub fn finding(finding: &Finding) -> String {
             let (took, requests) = (milliseconds(*p99_us), count(*requests));
             format!("p99 latency of {requests} requests was {took}, {} allowed", milliseconds(*limit_us))
         }
-        Finding::Refusals { refused, acknowledged } => {
-            format!("{} of {} publishes were acknowledged", count(*acknowledged), count(acknowledged + refused))
+        Finding::Refusals { refused, unanswered, acknowledged } => {
+            let all = acknowledged + refused + unanswered.unwrap_or(0);
+            format!("{} of {} publishes were acknowledged", count(*acknowledged), count(all))
         }
         Finding::MustFail { succeeded, of } => {
             format!("{} of {} requests succeeded", count(*succeeded), count(*of))
