@@ -3,6 +3,7 @@
 //! - `scrape`: the scenario
 //! - `alerts`: alert checks
 //! - `targets`: translates monitors into scrape targets
+//! - `discovery`: the labels of a target that `relabelings` read
 //! - `kube_state`: the state of objects as metrics
 //! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API
 //! - `cause`: example series under which an alert has to fire
@@ -10,6 +11,7 @@
 
 mod alerts;
 mod cause;
+mod discovery;
 mod kube_state;
 mod prometheus;
 mod scrape;

@@ -67,6 +67,7 @@ impl Settings {
 
     fn files(&self) -> Value {
         let state = Target {
+            relabelings: vec![],
             metric_relabelings: vec![],
             monitor: "kube-state-metrics".to_owned(),
             address: format!("127.0.0.1:{STATE_PORT}"),

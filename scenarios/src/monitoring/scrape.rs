@@ -208,7 +208,7 @@ fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BT
     };
     let targets: Vec<&Value> = list(seen, "activeTargets").filter(is_of_monitor).collect();
     if targets.is_empty() {
-        return [(monitor.to_owned(), "it selects no pod".to_owned())].into();
+        return [(monitor.to_owned(), "it selects no pod, or its relabelings drop all".to_owned())].into();
     }
     let mut silent = BTreeMap::new();
     for target in targets {
@@ -244,7 +244,7 @@ mod tests {
         let unscraped = |monitor| unscraped(&seen, monitor, &mut BTreeSet::new());
         assert_eq!(unscraped("web"), one("web-2", "connection refused"));
         assert_eq!(unscraped("web-db"), one("db-1", "not scraped yet"));
-        assert_eq!(unscraped("other"), one("other", "it selects no pod"));
+        assert_eq!(unscraped("other"), one("other", "it selects no pod, or its relabelings drop all"));
     }
 
     #[test]

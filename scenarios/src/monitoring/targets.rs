@@ -1,13 +1,14 @@
 //! Builds Prometheus configuration from ServiceMonitors, PodMonitors and PrometheusRules, as the Prometheus Operator
 //! does, and from pod annotations, as the usual configuration without an operator does. Pure.
 //!
-//! `relabelings` of monitors are not applied: they use the labels of Kubernetes' service discovery, which static targets lack.
+//! Prometheus applies the `relabelings` of monitors, so the targets here include those that it will drop.
 
+use super::discovery::{self, Discovered};
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, list};
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -25,6 +26,9 @@ pub struct Target {
     pub path: String,
     pub scheme: String,
     pub labels: BTreeMap<String, String>,
+    /// Rules that change or drop it, as Prometheus's `relabel_configs`. If there are any, `labels` has those of service
+    /// discovery too.
+    pub relabelings: Vec<Value>,
     /// Rules that change or drop its samples, as Prometheus's `metric_relabel_configs`.
     pub metric_relabelings: Vec<Value>,
 }
@@ -74,14 +78,27 @@ fn is_selected(monitor: &Manifest, namespace: &str, labels: &BTreeMap<&str, &str
     is_there && selects(&spec["selector"], labels)
 }
 
-fn target(monitor: &Manifest, endpoint: &Value, address: String, labels: &[(&str, &str)]) -> Target {
+fn target(
+    monitor: &Manifest,
+    endpoint: &Value,
+    address: String,
+    labels: &[(&str, &str)],
+    discovered: Discovered,
+) -> Target {
+    let relabelings: Vec<Value> = list(endpoint, "relabelings").map(relabel_config).collect();
+    let discovered = if relabelings.is_empty() { vec![] } else { discovered };
     let text = |field: &str, default: &str| endpoint[field].as_str().unwrap_or(default).to_owned();
     Target {
         monitor: monitor.name().to_owned(),
         address,
         path: text("path", "/metrics"),
         scheme: text("scheme", "http"),
-        labels: labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+        labels: labels
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .chain(discovered)
+            .collect(),
+        relabelings,
         metric_relabelings: list(endpoint, "metricRelabelings").map(relabel_config).collect(),
     }
 }
@@ -102,32 +119,25 @@ fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &L
             && slice.labels().get("kubernetes.io/service-name").is_some_and(|name| name == service.name())
     };
     let port_name = endpoint["port"].as_str().unwrap_or_default();
-    let slices = live.slices.iter().filter(is_of_service);
-    let found = slices.flat_map(|slice| {
-        let ports = slice.ports.iter().flatten();
-        let port = ports.into_iter().find(|port| {
+    let (name, namespace) = (service.name(), service.namespace());
+    let to_target = |behind: &Endpoint, port: &EndpointPort| {
+        let address = format!("{}:{}", behind.addresses.first()?, port.port?);
+        let pod_name = behind.target_ref.as_ref().and_then(|target| target.name.as_deref()).unwrap_or_default();
+        let pod =
+            live.pods.iter().find(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == pod_name);
+        let discovered = discovery::of_endpoint(&service.object, behind, port, pod.map(|pod| &**pod));
+        let labels =
+            [("job", name), ("service", name), ("namespace", namespace), ("endpoint", port_name), ("pod", pod_name)];
+        Some(target(monitor, endpoint, address, &labels, discovered))
+    };
+    let of_slice = |slice: &EndpointSlice| {
+        let port = slice.ports.iter().flatten().find(|port| {
             port.name.as_deref().unwrap_or_default() == port_name
                 || endpoint["targetPort"].as_i64() == port.port.map(i64::from)
         });
-        let number = port.and_then(|port| port.port);
-        let addresses = slice.endpoints.iter().flatten().filter_map(move |it| {
-            let pod = it.target_ref.as_ref().and_then(|target| target.name.clone()).unwrap_or_default();
-            Some((format!("{}:{}", it.addresses.first()?, number?), pod))
-        });
-        addresses.collect::<Vec<(String, String)>>()
-    });
-    let to_target = |(address, pod): (String, String)| {
-        let (name, namespace) = (service.name(), service.namespace());
-        let labels = [
-            ("job", name),
-            ("service", name),
-            ("namespace", namespace),
-            ("endpoint", port_name),
-            ("pod", pod.as_str()),
-        ];
-        target(monitor, endpoint, address, &labels)
+        slice.endpoints.iter().flatten().filter_map(|behind| to_target(behind, port?)).collect::<Vec<Target>>()
     };
-    found.map(to_target).collect()
+    live.slices.iter().filter(is_of_service).flat_map(of_slice).collect()
 }
 
 fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
@@ -142,7 +152,7 @@ fn of_pod(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
         let port = ports.iter().find(|port| port.name.as_deref() == Some(wanted))?.container_port;
         let job = format!("{}/{}", monitor.namespace(), monitor.name());
         let labels = [("job", job.as_str()), ("namespace", &namespace), ("endpoint", wanted), ("pod", &name)];
-        Some(target(monitor, endpoint, format!("{address}:{port}"), &labels))
+        Some(target(monitor, endpoint, format!("{address}:{port}"), &labels, discovery::of_pod(pod, port)))
     };
     endpoints.filter_map(of_endpoint).collect()
 }
@@ -173,6 +183,7 @@ pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
         path: path.to_owned(),
         scheme: scheme.to_owned(),
         labels: labels.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),
+        relabelings: vec![],
         metric_relabelings: vec![],
     };
     ports.iter().map(target).collect()
@@ -187,6 +198,7 @@ pub fn configuration(targets: &[Target], rules: &str) -> Value {
             "scheme": target.scheme,
             "tls_config": {"insecure_skip_verify": true},
             "static_configs": [{"targets": [target.address], "labels": target.labels}],
+            "relabel_configs": target.relabelings,
             "metric_relabel_configs": target.metric_relabelings,
         })
     });
@@ -194,13 +206,16 @@ pub fn configuration(targets: &[Target], rules: &str) -> Value {
     json!({"global": global, "rule_files": [rules], "scrape_configs": scrapes.collect::<Vec<Value>>()})
 }
 
-/// Copies of the targets with unreachable addresses.
+/// Copies of the targets with unreachable addresses. A last relabeling sets them, since earlier ones may read or
+/// replace the address.
 pub fn gone(targets: &[Target]) -> Vec<Target> {
     // The discard port, on which nothing listens in a harness pod. Addresses must differ, or the targets are merged.
-    let numbered = targets.iter().zip(1..);
-    numbered
-        .map(|(target, n)| Target { address: format!("127.0.{}.{}:9", n / 250, n % 250 + 1), ..target.clone() })
-        .collect()
+    let mut gone = targets.to_vec();
+    for (target, n) in gone.iter_mut().zip(1..) {
+        let address = format!("127.0.{}.{}:9", n / 250, n % 250 + 1);
+        target.relabelings.push(json!({"target_label": "__address__", "replacement": address}));
+    }
+    gone
 }
 
 /// The rules of all PrometheusRules, as the content of a file for Prometheus.
@@ -281,6 +296,28 @@ mod tests {
     }
 
     #[test]
+    fn relabelings_are_passed_to_prometheus_with_the_labels_that_they_read() {
+        let label = "__meta_kubernetes_pod_label_app";
+        let endpoints = json!([{"port": "metrics", "relabelings": [{"sourceLabels": [label], "action": "drop"}]}]);
+        let metadata =
+            json!({"name": "web", "namespace": "shop", "labels": {"app": "web", "kubernetes.io/service-name": "web"}});
+        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let pod = json!({"metadata": metadata, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+        let slice = json!({"metadata": metadata, "addressType": "IPv4", "ports": [{"name": "metrics", "port": 80}],
+            "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}]});
+        let slices: [EndpointSlice; 1] = [from_value(slice).unwrap()];
+        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        for (kind, field) in [("ServiceMonitor", "endpoints"), ("PodMonitor", "podMetricsEndpoints")] {
+            let monitor = json!({"kind": kind, "metadata": metadata, "spec": {"selector": {}, field: endpoints}});
+            let service = json!({"kind": "Service", "metadata": metadata});
+            let found = targets(&[monitor, service], &Live { slices: &slices, pods: &pods });
+            let scrape = &configuration(&found, "rules")["scrape_configs"][0];
+            assert_eq!(scrape["relabel_configs"], json!([{"source_labels": [label], "action": "drop"}]), "{kind}");
+            assert_eq!(scrape["static_configs"][0]["labels"][label], "web", "{kind}");
+        }
+    }
+
+    #[test]
     fn only_replayed_rules_wait() {
         let group = json!({"name": "shop", "interval": "1h", "rules": [{"alert": "ShopDown", "for": "5m"}]});
         let rule = json!({"kind": "PrometheusRule", "metadata": {"name": "r"}, "spec": {"groups": [group]}});
@@ -298,10 +335,15 @@ mod tests {
             path: "/".into(),
             scheme: "http".into(),
             labels,
+            relabelings: vec![json!({"target_label": "__address__", "replacement": "10.0.0.2:80"})],
             metric_relabelings: vec![],
         };
         let gone = gone(&[target.clone(), target.clone()]);
-        assert!(gone[0].address != gone[1].address && gone.iter().all(|it| it.labels == target.labels), "{gone:?}");
+        for (gone, address) in gone.iter().zip(["127.0.0.2:9", "127.0.0.3:9"]) {
+            let last = json!({"target_label": "__address__", "replacement": address});
+            assert_eq!(gone.relabelings, [target.relabelings[0].clone(), last]);
+            assert_eq!(gone.labels, target.labels);
+        }
     }
 
     #[test]
