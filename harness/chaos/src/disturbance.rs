@@ -13,7 +13,7 @@ use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_cluster::{Cluster, jobs, nodes, volumes};
 use gauntlet_core::Error;
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::fault::{FaultDescription, TrafficEffect, TrafficParty};
+use gauntlet_core::fault::FaultDescription;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::DeleteParams;
@@ -103,15 +103,9 @@ impl Disturbance {
             Self::HoldContainer { namespace, pod, container } => D::HoldContainer { namespace, pod, container },
             Self::NodeOutage { nodes, outage } => D::NodeOutage { nodes, outage },
             Self::ApiOutage { pods } => D::ApiOutage { pods },
-            Self::ShapeNode { node, effect } => D::ShapeNode { node, effect: traffic_effect(effect) },
+            Self::ShapeNode { node, effect } => D::ShapeNode { node, effect },
             Self::Cordon { node } => D::Cordon { node },
-            Self::Traffic { fault, .. } => D::Traffic {
-                from: fault.from.iter().map(traffic_party).collect(),
-                to: fault.to.iter().map(traffic_party).collect(),
-                both_ways: fault.both_ways,
-                ports: fault.ports,
-                effect: traffic_effect(fault.effect),
-            },
+            Self::Traffic { fault, .. } => D::Traffic(fault),
             Self::LoseVolumes { namespace, stateful_set, .. } => D::LoseVolumes { namespace, stateful_set },
             Self::Wipe { store } => D::Wipe { store },
             Self::Policy { namespace, policy } => D::Policy { namespace, policy },
@@ -182,23 +176,6 @@ async fn remove_policy(cluster: &dyn Cluster, namespace: &str, policy: &str) -> 
         Err(error) => {
             Err(Error::harness(format!("cannot remove policy {namespace}/{policy}: {}", error_message(&error))))
         }
-    }
-}
-
-fn traffic_party(party: &Party) -> TrafficParty {
-    match party.clone() {
-        Party::Pod { namespace, name } => TrafficParty::Pod { namespace, name },
-        Party::Node(name) => TrafficParty::Node { name },
-        Party::Address(address) => TrafficParty::Address { address },
-    }
-}
-
-fn traffic_effect(effect: Effect) -> TrafficEffect {
-    match effect {
-        Effect::Cut => TrafficEffect::Cut,
-        Effect::Loss { percent } => TrafficEffect::Loss { percent },
-        Effect::Rate { kilobytes_per_second } => TrafficEffect::Rate { kilobytes_per_second },
-        Effect::Delay { ms, jitter_ms } => TrafficEffect::Delay { ms, jitter_ms },
     }
 }
 

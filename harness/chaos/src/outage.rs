@@ -202,8 +202,8 @@ impl Fault for NodeOutage {
 pub(crate) fn from_others(snapshot: &Snapshot, nodes: &[String], effect: Effect) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
-        from: others.map(Party::Node).collect(),
-        to: nodes.iter().cloned().map(Party::Node).collect(),
+        from: others.map(Party::node).collect(),
+        to: nodes.iter().map(Party::node).collect(),
         both_ways: false,
         ports: vec![],
         effect,

@@ -104,7 +104,7 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
 fn sources(snapshot: &Snapshot, from: &[Party]) -> Vec<Arc<Pod>> {
     let all = || from.iter().flat_map(|party| pods(snapshot, party, SOURCES));
     let clients: Vec<Arc<Pod>> = all().filter(|pod| is_client(pod)).collect();
-    let are_nodes = from.iter().all(|party| matches!(party, Party::Node(_)));
+    let are_nodes = from.iter().all(|party| matches!(party, Party::Node { .. }));
     if are_nodes && !clients.is_empty() { clients } else { all().collect() }
 }
 
@@ -125,19 +125,19 @@ fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
             .filter(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == *name)
             .cloned()
             .collect(),
-        Party::Node(node) => {
+        Party::Node { name: node } => {
             let here = |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
             let mut pods: Vec<Arc<Pod>> = all.filter(here).cloned().collect();
             pods.sort_by_key(|pod| (!is_client(pod), port_of(pod, &[]).is_none()));
             pods.truncate(at_most);
             pods
         }
-        Party::Address(_) => vec![],
+        Party::Address { .. } => vec![],
     }
 }
 
 fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u16)> {
-    if let Party::Address(text) = party {
+    if let Party::Address { address: text } = party {
         return text
             .parse()
             .ok()
@@ -149,7 +149,7 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
     let target = |pod: Arc<Pod>| {
         let to = Target::Pod { namespace: pod.namespace().unwrap_or_default(), name: pod.name_any() };
         // A running pod refuses connections to a closed port, which also counts as a response.
-        let closed = matches!(party, Party::Node(_)).then_some(DISCARD);
+        let closed = matches!(party, Party::Node { .. }).then_some(DISCARD);
         Some((to, port_of(&pod, ports).or(closed)?))
     };
     pods(snapshot, party, TARGETS).into_iter().filter_map(target).collect()
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn paths_cover_the_parties_of_the_fault() {
         let pod = |name: &str| Party::pod("ns", name);
-        let node = |name: &str| Party::Node(name.into());
+        let node = Party::node;
         let ab = "ns/a to ns/b port 4222".to_owned();
         assert_eq!(texts(pod("a"), pod("b"), false, &[]).concat(), ab);
         assert_eq!(texts(pod("a"), pod("b"), true, &[]), [ab.clone(), "ns/b to ns/a port 4222".to_owned()]);
@@ -220,8 +220,8 @@ mod tests {
         assert_eq!(texts(node("n1"), node("n2"), false, &[]), [ab, "ns/client to ns/b port 4222".to_owned()]);
         let to_n1 = ["ns/b to ns/a port 4222", "ns/b to ns/client port 9"];
         assert_eq!(texts(node("n2"), node("n1"), false, &[]), to_n1);
-        assert_eq!(texts(pod("a"), Party::Address("192.0.2.1".into()), true, &[80]), ["ns/a to 192.0.2.1 port 80"]);
-        assert!(texts(pod("a"), Party::Address("192.0.2.0/24".into()), true, &[80]).is_empty());
+        assert_eq!(texts(pod("a"), Party::address("192.0.2.1"), true, &[80]), ["ns/a to 192.0.2.1 port 80"]);
+        assert!(texts(pod("a"), Party::address("192.0.2.0/24"), true, &[80]).is_empty());
         assert!(texts(pod("gone"), pod("b"), false, &[]).is_empty());
         assert!(texts(pod("a"), pod("a"), true, &[]).is_empty());
     }
@@ -232,7 +232,7 @@ mod tests {
         client.labels_mut().insert(AGENT_LABEL.to_owned(), CLIENT.to_owned());
         let pods = vec![pod("a", "n1", &[80]), pod("b", "n2", &[80]), pod("c", "n3", &[80]), Arc::new(client)];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
-        let node = |name: &str| Party::Node(name.into());
+        let node = Party::node;
         let (from, to) = (vec![node("n1"), node("n3")], vec![node("n2")]);
         let fault = TrafficFault { from, to, both_ways: false, ports: vec![], effect: Effect::Cut };
         let texts: Vec<String> = paths(&snapshot, &fault).iter().map(Path::to_string).collect();

@@ -1,6 +1,7 @@
 //! What a fault does and to what: data that reports turn into sentences.
 
 use crate::dataset::damage::Damage;
+pub use embedded_traffic::{Effect, Party, TrafficFault};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,11 +16,11 @@ pub enum FaultDescription {
     /// The API server is stopped, just after `pods` were force-deleted.
     ApiOutage { pods: Vec<String> },
     /// A node's egress traffic is disturbed.
-    ShapeNode { node: String, effect: TrafficEffect },
+    ShapeNode { node: String, effect: Effect },
     /// A node takes no new pods.
     Cordon { node: String },
     /// Traffic is disturbed; on all ports if `ports` is empty.
-    Traffic { from: Vec<TrafficParty>, to: Vec<TrafficParty>, both_ways: bool, ports: Vec<u16>, effect: TrafficEffect },
+    Traffic(TrafficFault),
     /// A StatefulSet's volumes are deleted.
     LoseVolumes { namespace: String, stateful_set: String },
     /// All data in a store is deleted.
@@ -87,30 +88,4 @@ pub enum Defect {
 impl Defect {
     /// All defects, the most informative first.
     pub const ALL: [Self; 3] = [Self::Program, Self::Settings, Self::Unnoticed];
-}
-
-/// A source or destination of traffic.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum TrafficParty {
-    /// A pod, whatever its address.
-    Pod { namespace: String, name: String },
-    /// A node and all pods on it.
-    Node { name: String },
-    /// An IP address or a CIDR block.
-    Address { address: String },
-}
-
-/// What happens to packets.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum TrafficEffect {
-    /// All are dropped.
-    Cut,
-    /// Each is dropped with this probability.
-    Loss { percent: u8 },
-    /// Those that exceed this rate are dropped.
-    Rate { kilobytes_per_second: u32 },
-    /// Each is delayed by `ms`, plus or minus up to `jitter_ms`.
-    Delay { ms: u32, jitter_ms: u32 },
 }

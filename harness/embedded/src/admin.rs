@@ -342,7 +342,7 @@ mod tests {
     #[async_trait]
     impl NetworkFaults for Network {
         async fn disturb(&self, id: &str, fault: TrafficFault) -> Result<(), String> {
-            Err(format!("asked to {fault} as {id}"))
+            Err(format!("asked for {fault:?} as {id}"))
         }
 
         async fn restore(&self, _: &str) -> Result<(), String> {
@@ -462,13 +462,13 @@ mod tests {
         client.load_pods("l", load).await.unwrap();
         client.unload_pods("l").await.unwrap();
         let fault = TrafficFault {
-            from: vec![Party::pod("ns", "a"), Party::Node("node-1".into())],
-            to: vec![Party::Address("10.0.0.0/8".into())],
+            from: vec![Party::pod("ns", "a"), Party::node("node-1")],
+            to: vec![Party::address("10.0.0.0/8")],
             both_ways: true,
             ports: vec![6222],
             effect: Effect::Delay { ms: 9, jitter_ms: 0 },
         };
-        assert!(refusal(client.disturb_network("f", &fault).await).contains(&format!("asked to {fault} as f")));
+        assert!(refusal(client.disturb_network("f", &fault).await).contains(&format!("asked for {fault:?} as f")));
         client.restore_network("f").await.unwrap();
         assert_eq!(client.network_counters("f").await.unwrap(), Counters { seen: 3, dropped: 2, delayed: 1 });
         assert_eq!(client.network_rules().await.unwrap(), "table ip policies");

@@ -52,8 +52,8 @@ impl NodeFaults for Faults {
         // The kubelet first: this fails if the node is not running, and then the traffic is left unchanged.
         self.agent.disconnect_node(node).await?;
         let index = self.index(node)?;
-        let others = self.indices.keys().filter(|other| *other != node).cloned().map(Party::Node);
-        let others = others.chain(everywhere_but(index).map(Party::Address)).collect();
+        let others = self.indices.keys().filter(|other| *other != node).map(Party::node);
+        let others = others.chain(everywhere_but(index).map(Party::address)).collect();
         let cut = self.cut(node, others).await;
         if cut.is_err() {
             // The first error is the one to report.
@@ -86,15 +86,15 @@ impl Faults {
     /// Drops all that a node and its pods send and receive.
     async fn silence(&self, node: &str) -> Result<NodeIndex, String> {
         // An address block does not match nodes, so they are named one by one.
-        let nodes = self.indices.keys().cloned().map(Party::Node);
-        self.cut(node, nodes.chain([Party::Address("0.0.0.0/0".into())]).collect()).await
+        let nodes = self.indices.keys().map(Party::node);
+        self.cut(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
     }
 
     /// Drops all that passes between a node with its pods and these.
     async fn cut(&self, node: &str, others: Vec<Party>) -> Result<NodeIndex, String> {
         let index = self.index(node)?;
         let fault = TrafficFault {
-            from: vec![Party::Node(node.to_owned())],
+            from: vec![Party::node(node)],
             to: others,
             both_ways: true,
             ports: Vec::new(),

@@ -79,7 +79,7 @@ impl Containers for Running {
 #[async_trait]
 impl Traffic for Running {
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error> {
-        with_timeout(format!("cannot {fault}"), self.admin().disturb_network(id, fault)).await
+        with_timeout(format!("cannot disturb traffic ({id})"), self.admin().disturb_network(id, fault)).await
     }
 
     async fn restore(&self, id: &str) -> Result<(), Error> {

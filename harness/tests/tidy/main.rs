@@ -33,10 +33,11 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     // Only the program itself may depend on the embedded cluster's provider: a change of the embedded Kubernetes would
     // rebuild everything else too.
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
-        ("harness/core", &[][..]),
+        // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
+        ("harness/embedded/traffic", &[][..]),
+        ("harness/core", &["embedded-traffic"]),
         ("harness/report", &["gauntlet-core"]),
         ("harness/systems", &["gauntlet-core"]),
-        // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
         ("harness/cluster", &["gauntlet-core", "embedded-traffic"]),
         ("harness/provider-embedded", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
@@ -86,10 +87,12 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
 
 #[test]
 fn core_does_no_input_or_output() {
-    let manifest = manifest("harness/core");
-    for forbidden in ["tokio", "kube", "k8s-openapi", "reqwest", "nix"] {
-        let depends = manifest.lines().any(|line| line.split(['.', ' ', '=']).next() == Some(forbidden));
-        assert!(!depends, "core must not depend on {forbidden}");
+    for folder in ["harness/core", "harness/embedded/traffic"] {
+        let manifest = manifest(folder);
+        for forbidden in ["tokio", "kube", "k8s-openapi", "reqwest", "nix"] {
+            let depends = manifest.lines().any(|line| line.split(['.', ' ', '=']).next() == Some(forbidden));
+            assert!(!depends, "{folder} must not depend on {forbidden}");
+        }
     }
 }
 

@@ -24,8 +24,8 @@ const RUN: &str = "hands";
 const NODE: &str = "node-1";
 
 /// The node's traffic to all other nodes: `tc` shapes all of it, regardless of the pods involved.
-const HERE: &str = r#"{"node":"node-1"}"#;
-const THERE: &str = r#"{"node":"node-2"},{"node":"control-plane"}"#;
+const HERE: &str = r#"{"kind":"node","name":"node-1"}"#;
+const THERE: &str = r#"{"kind":"node","name":"node-2"},{"kind":"node","name":"control-plane"}"#;
 
 /// Starts pods, then returns a context that controls the cluster through the kind provider and the fake Docker.
 async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContext), Failed> {

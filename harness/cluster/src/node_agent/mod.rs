@@ -196,7 +196,7 @@ impl Containers for NodeAgents {
 #[async_trait]
 impl Traffic for NodeAgents {
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error> {
-        let what = format!("the parties of this fault to be found: {fault}");
+        let what = format!("the parties of fault {id} to be found");
         let rules =
             self.inner.view.until(&what, SEEN_WITHIN, &Logged, |snapshot| rules::by_node(fault, snapshot)).await?;
         let mut active = self.inner.active.lock().await;

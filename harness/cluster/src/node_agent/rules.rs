@@ -88,13 +88,13 @@ fn of(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
             let named = |pod: &&Pod| pod.name_any() == *name && pod.namespace().as_ref() == Some(namespace);
             snapshot.pods.iter().map(AsRef::as_ref).filter(named).filter_map(member).collect()
         }
-        Party::Node(node) => {
+        Party::Node { name: node } => {
             let here = |pod: &&Pod| pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(node);
             let pods = snapshot.pods.iter().map(AsRef::as_ref).filter(here).filter_map(member);
             let named = snapshot.nodes.iter().filter(|found| found.name_any() == *node);
             pods.chain(named.flat_map(|node| addresses_of(node)).map(Member::Address)).collect()
         }
-        Party::Address(address) => vec![Member::Address(address.clone())],
+        Party::Address { address } => vec![Member::Address(address.clone())],
     }
 }
 
@@ -163,9 +163,9 @@ mod tests {
         assert_eq!(texts(&cut(a.clone(), b.clone())), [there]);
         let both = TrafficFault { both_ways: true, ..cut(a.clone(), b) };
         assert_eq!(texts(&both), ["n1 uid-a Input ip saddr { 10.0.0.2 }", there]);
-        let outside = cut(a.clone(), Party::Address("198.51.100.0/24".into()));
+        let outside = cut(a.clone(), Party::address("198.51.100.0/24"));
         assert_eq!(texts(&outside), ["n1 uid-a Output ip daddr { 198.51.100.0/24 }"]);
-        let node = cut(a, Party::Node("n2".into()));
+        let node = cut(a, Party::node("n2"));
         assert_eq!(texts(&node), ["n1 uid-a Output ip daddr { 192.0.2.2 }", there]);
     }
 

@@ -1,11 +1,14 @@
 //! The specification of a traffic fault between two groups of parties.
+//!
+//! Runs record these types in `events.jsonl`, so their JSON form is stable.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// What happens to the traffic between two groups of parties.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[schemars(inline)]
 pub struct TrafficFault {
     pub from: Vec<Party>,
     pub to: Vec<Party>,
@@ -14,33 +17,35 @@ pub struct TrafficFault {
     pub both_ways: bool,
     /// Empty means all traffic.
     pub ports: Vec<u16>,
+    /// A loss is from 1 to 100 %. A rate applies to each direction.
     pub effect: Effect,
 }
 
 /// A source or destination of traffic.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+#[schemars(rename = "TrafficParty")]
 pub enum Party {
-    /// By name: a pod that comes back with another address is meant, too.
+    /// A pod, whatever its address.
     Pod { namespace: String, name: String },
-    /// The node's own address and all pods on it; the only party that probes of the kubelet belong to.
-    Node(String),
-    /// `10.0.0.1` or `10.0.0.0/24`. On an embedded cluster a block never matches nodes, whatever it spans.
-    Address(String),
+    /// A node and all pods on it.
+    Node { name: String },
+    /// An IP address or a CIDR block.
+    Address { address: String },
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+/// What happens to packets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+#[schemars(rename = "TrafficEffect")]
 pub enum Effect {
-    /// All packets are dropped, also on established connections.
+    /// All are dropped.
     Cut,
-    /// Each packet is lost with this probability, from 1 to 100.
+    /// Each is dropped with this probability.
     Loss { percent: u8 },
-    /// What exceeds this rate in each direction is lost.
-    #[serde(rename_all = "kebab-case")]
+    /// Those that exceed this rate are dropped.
     Rate { kilobytes_per_second: u32 },
-    /// Each packet between pods arrives later by `ms`, plus or minus up to `jitter_ms`.
-    #[serde(rename_all = "kebab-case")]
+    /// Each is delayed by `ms`, plus or minus up to `jitter_ms`.
     Delay { ms: u32, jitter_ms: u32 },
 }
 
@@ -57,47 +62,23 @@ impl Party {
     pub fn pod(namespace: impl Into<String>, name: impl Into<String>) -> Self {
         Self::Pod { namespace: namespace.into(), name: name.into() }
     }
+
+    pub fn node(name: impl Into<String>) -> Self {
+        Self::Node { name: name.into() }
+    }
+
+    pub fn address(address: impl Into<String>) -> Self {
+        Self::Address { address: address.into() }
+    }
 }
 
+/// The party's name in reports and errors, as in `shop/db-0`, `node node-1` or `10.0.0.0/8`.
 impl fmt::Display for Party {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Pod { namespace, name } => write!(f, "{namespace}/{name}"),
-            Self::Node(node) => write!(f, "node {node}"),
-            Self::Address(address) => f.write_str(address),
-        }
-    }
-}
-
-/// As in `cut` or `lose 5 % of`, with what it is done to behind.
-impl fmt::Display for Effect {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Cut => f.write_str("cut"),
-            Self::Loss { percent } => write!(f, "lose {percent} % of"),
-            Self::Rate { kilobytes_per_second } => write!(f, "limit to {kilobytes_per_second} kB/s"),
-            Self::Delay { ms, jitter_ms: 0 } => write!(f, "delay by {ms} ms"),
-            Self::Delay { ms, jitter_ms } => write!(f, "delay by {ms} ± {jitter_ms} ms"),
-        }
-    }
-}
-
-/// As in `cut the traffic between a/b and node c on ports 1, 2`.
-impl fmt::Display for TrafficFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = |parties: &[Party]| parties.iter().map(Party::to_string).collect::<Vec<_>>().join(", ");
-        write!(f, "{} the traffic", self.effect)?;
-        let (from, to) = (names(&self.from), names(&self.to));
-        match self.both_ways {
-            true => write!(f, " between {from} and {to}")?,
-            false => write!(f, " from {from} to {to}")?,
-        }
-        match self.ports.as_slice() {
-            [] => Ok(()),
-            [port] => write!(f, " on port {port}"),
-            ports => {
-                write!(f, " on ports {}", ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", "))
-            }
+            Self::Node { name } => write!(f, "node {name}"),
+            Self::Address { address } => f.write_str(address),
         }
     }
 }
@@ -108,34 +89,20 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_fault_reads_as_what_it_does() {
-        let one_way = TrafficFault {
-            from: vec![Party::pod("a", "b"), Party::Node("n".into())],
-            to: vec![Party::Address("10.0.0.0/8".into())],
-            both_ways: false,
-            ports: vec![80, 81],
-            effect: Effect::Cut,
-        };
-        assert_eq!(one_way.to_string(), "cut the traffic from a/b, node n to 10.0.0.0/8 on ports 80, 81");
-        let lossy = TrafficFault { both_ways: true, ports: vec![], effect: Effect::Loss { percent: 5 }, ..one_way };
-        assert_eq!(lossy.to_string(), "lose 5 % of the traffic between a/b, node n and 10.0.0.0/8");
-    }
-
-    #[test]
     fn a_fault_has_a_stable_form_in_json() {
         let fault = TrafficFault {
-            from: vec![Party::pod("a", "b"), Party::Node("n".into())],
-            to: vec![Party::Address("10.0.0.1".into())],
+            from: vec![Party::pod("a", "b"), Party::node("n")],
+            to: vec![Party::address("10.0.0.1")],
             both_ways: true,
             ports: vec![],
             effect: Effect::Rate { kilobytes_per_second: 9 },
         };
         let written = serde_json::to_value(&fault).unwrap();
-        let expected = json!({"from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
-            "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [],
-            "effect": {"rate": {"kilobytes-per-second": 9}}});
+        let expected = json!({"from": [{"kind": "pod", "namespace": "a", "name": "b"}, {"kind": "node", "name": "n"}],
+            "to": [{"kind": "address", "address": "10.0.0.1"}], "both_ways": true, "ports": [],
+            "effect": {"kind": "rate", "kilobytes_per_second": 9}});
         assert_eq!(written, expected);
-        assert_eq!(serde_json::to_value(Effect::Cut).unwrap(), "cut");
+        assert_eq!(serde_json::to_value(Effect::Cut).unwrap(), json!({"kind": "cut"}));
         assert_eq!(serde_json::from_value::<TrafficFault>(written).unwrap(), fault);
     }
 }

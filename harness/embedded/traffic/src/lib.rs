@@ -3,7 +3,7 @@
 //! - [`fault`]: the specification of a fault, with Kubernetes names
 //! - [`rules`]: the same fault as the kernel applies it: rules of nftables
 //!
-//! The network of the embedded cluster and the node agents of other clusters share both.
+//! The network of the embedded cluster and the node agents of other clusters share both. Runs record the specification.
 
 pub mod fault;
 pub mod rules;

@@ -1,7 +1,7 @@
 //! What a fault does and to what, in the imperative.
 
 use gauntlet_core::dataset::damage::Damage;
-use gauntlet_core::fault::{Defect, FaultDescription, Outage, TrafficEffect, TrafficParty};
+use gauntlet_core::fault::{Defect, Effect, FaultDescription, Outage, Party, TrafficFault};
 
 /// As in `kill shop/db-0 redis and keep it down`.
 pub fn fault(description: &FaultDescription) -> String {
@@ -22,7 +22,7 @@ pub fn fault(description: &FaultDescription) -> String {
         D::ApiOutage { pods } => format!("force-delete {} and stop the API server", pods.join(", ")),
         D::ShapeNode { node, effect } => disturb(&format!("the egress traffic of {node}"), *effect),
         D::Cordon { node } => format!("cordon {node}"),
-        D::Traffic { from, to, both_ways, ports, effect } => {
+        D::Traffic(TrafficFault { from, to, both_ways, ports, effect }) => {
             let (from, to) = (parties(from), parties(to));
             let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
             disturb(&format!("the traffic {ends}{}", on_ports(ports)), *effect)
@@ -60,23 +60,18 @@ pub fn fault(description: &FaultDescription) -> String {
     }
 }
 
-fn disturb(traffic: &str, effect: TrafficEffect) -> String {
+fn disturb(traffic: &str, effect: Effect) -> String {
     match effect {
-        TrafficEffect::Cut => format!("cut {traffic}"),
-        TrafficEffect::Loss { percent } => format!("drop {percent} % of {traffic}"),
-        TrafficEffect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
-        TrafficEffect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
-        TrafficEffect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
+        Effect::Cut => format!("cut {traffic}"),
+        Effect::Loss { percent } => format!("drop {percent} % of {traffic}"),
+        Effect::Rate { kilobytes_per_second } => format!("limit {traffic} to {kilobytes_per_second} kB/s"),
+        Effect::Delay { ms, jitter_ms: 0 } => format!("delay {traffic} by {ms} ms"),
+        Effect::Delay { ms, jitter_ms } => format!("delay {traffic} by {ms} ± {jitter_ms} ms"),
     }
 }
 
-fn parties(parties: &[TrafficParty]) -> String {
-    let name = |party: &TrafficParty| match party {
-        TrafficParty::Pod { namespace, name } => format!("{namespace}/{name}"),
-        TrafficParty::Node { name } => format!("node {name}"),
-        TrafficParty::Address { address } => address.clone(),
-    };
-    parties.iter().map(name).collect::<Vec<_>>().join(", ")
+fn parties(parties: &[Party]) -> String {
+    parties.iter().map(Party::to_string).collect::<Vec<_>>().join(", ")
 }
 
 fn on_ports(ports: &[u16]) -> String {
@@ -112,6 +107,12 @@ mod tests {
                     "to": [{"kind": "node", "name": "b"}], "both_ways": true, "ports": [80, 81],
                     "effect": {"kind": "cut"}}),
                 "cut the traffic between n/a and node b on ports 80, 81",
+            ),
+            (
+                json!({"kind": "traffic", "from": [{"kind": "node", "name": "a"}],
+                    "to": [{"kind": "address", "address": "10.0.0.0/8"}], "both_ways": false, "ports": [],
+                    "effect": {"kind": "loss", "percent": 5}}),
+                "drop 5 % of the traffic from node a to 10.0.0.0/8",
             ),
             (
                 json!({"kind": "cut-file", "namespace": "n", "claim": "c", "path": "dump", "damage": "last-byte"}),

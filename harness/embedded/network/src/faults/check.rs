@@ -23,9 +23,9 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Delay { .. } => between_pods(fault)?,
         _ => {}
     }
-    let bad = |party: &&Party| matches!(party, Party::Address(text) if block(text).is_none());
+    let bad = |party: &&Party| matches!(party, Party::Address { address: text } if block(text).is_none());
     match fault.from.iter().chain(&fault.to).find(bad) {
-        Some(Party::Address(text)) => Err(format!("{text:?} is not an IPv4 address or CIDR block")),
+        Some(Party::Address { address: text }) => Err(format!("{text:?} is not an IPv4 address or CIDR block")),
         _ => Ok(()),
     }
 }
@@ -34,11 +34,11 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
 fn between_pods(fault: &TrafficFault) -> Result<(), String> {
     let pods = Addresses::block(POD_CIDR).unwrap_or_default();
     let other = |party: &&Party| match party {
-        Party::Address(text) => block(text).is_some_and(|block| !block.without(&pods).is_empty()),
+        Party::Address { address: text } => block(text).is_some_and(|block| !block.without(&pods).is_empty()),
         _ => false,
     };
     match fault.from.iter().chain(&fault.to).find(other) {
-        Some(Party::Address(text)) => {
+        Some(Party::Address { address: text }) => {
             Err(format!("only traffic between pods can be delayed, and {text} is not within the pod CIDR"))
         }
         _ => Ok(()),
@@ -60,17 +60,17 @@ mod tests {
     use crate::address::OUTSIDE;
 
     fn fault(from: Party, effect: Effect) -> TrafficFault {
-        let to = vec![Party::Address(OUTSIDE.to_string())];
+        let to = vec![Party::address(OUTSIDE.to_string())];
         TrafficFault { from: vec![from], to, both_ways: false, ports: vec![], effect }
     }
 
     #[test]
     fn impossible_faults_are_refused_with_the_reason() {
-        let any_address = || Party::Address("0.0.0.0/0".into());
+        let any_address = || Party::address("0.0.0.0/0");
         let refused = |name: &str, fault: TrafficFault| check(name, &fault).err().unwrap_or_default();
         assert_eq!(refused("a-1", fault(any_address(), Effect::Cut)), "");
         assert!(refused("a b", fault(any_address(), Effect::Cut)).contains("the fault's name \"a b\""));
-        assert!(refused("a", fault(Party::Address("x".into()), Effect::Cut)).contains("\"x\" is not an IPv4"));
+        assert!(refused("a", fault(Party::address("x"), Effect::Cut)).contains("\"x\" is not an IPv4"));
         assert!(refused("a", fault(any_address(), Effect::Loss { percent: 0 })).contains("a loss of 0 %"));
         assert!(refused("a", fault(any_address(), Effect::Rate { kilobytes_per_second: 0 })).contains("a cut"));
         let delay = |ms| Effect::Delay { ms, jitter_ms: 0 };

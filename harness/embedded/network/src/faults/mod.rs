@@ -148,8 +148,8 @@ impl State {
     fn knows(&self, party: &Party) -> bool {
         match party {
             Party::Pod { namespace, name } => self.pods.contains_key(&(namespace.clone(), name.clone())),
-            Party::Node(node) => self.nodes.contains_key(node),
-            Party::Address(_) => true,
+            Party::Node { name: node } => self.nodes.contains_key(node),
+            Party::Address { .. } => true,
         }
     }
 }
@@ -179,13 +179,13 @@ fn addresses(party: &Party, pods: &PodAddresses, nodes: &Nodes) -> Addresses {
             let found = pods.get(&(namespace.clone(), name.clone()));
             found.into_iter().flatten().copied().collect()
         }
-        Party::Node(name) => {
+        Party::Node { name } => {
             let Some(node) = nodes.get(name) else { return Addresses::default() };
             let mut all: Addresses = std::iter::once(node.address()).collect();
             all.add(&Addresses::block(&node.pod_cidr()).unwrap_or_default());
             all
         }
-        Party::Address(text) => block(text).unwrap_or_default(),
+        Party::Address { address: text } => block(text).unwrap_or_default(),
     }
 }
 
@@ -216,10 +216,10 @@ mod tests {
         for (party, expected) in [
             (pod("a"), vec!["10.244.1.2"]),
             (pod("gone"), vec![]),
-            (Party::Node("node-2".into()), vec!["10.200.0.2", "10.244.2.0-10.244.2.255"]),
-            (Party::Address("10.200.0.1".into()), vec!["10.200.0.1"]),
-            (Party::Address("10.200.0.0/24".into()), vec!["10.200.0.254"]),
-            (Party::Address("10.244.0.0/16".into()), vec!["10.244.0.0-10.244.255.255"]),
+            (Party::node("node-2"), vec!["10.200.0.2", "10.244.2.0-10.244.2.255"]),
+            (Party::address("10.200.0.1"), vec!["10.200.0.1"]),
+            (Party::address("10.200.0.0/24"), vec!["10.200.0.254"]),
+            (Party::address("10.244.0.0/16"), vec!["10.244.0.0-10.244.255.255"]),
         ] {
             assert_eq!(texts(&addresses(&party, &pods, &nodes)), expected, "{party:?}");
         }

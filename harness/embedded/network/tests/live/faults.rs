@@ -120,7 +120,7 @@ pub async fn nodes_are_cut_with_their_pods_and_only_then_with_probes() {
     let cluster = Cluster::start().await;
     let [a, b, client] = three(&cluster).await;
     let at = |pod: &PodAttachment| SocketAddr::from((pod.address, 80));
-    let nodes = cut(Party::Node("node-1".into()), Party::Node("node-2".into()));
+    let nodes = cut(Party::node("node-1"), Party::node("node-2"));
     cluster.network.disturb("nodes", nodes).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, Seen::Timeout);
     assert_eq!(tcp(&client, at(&a), SOON).await, Seen::Open);
@@ -129,10 +129,10 @@ pub async fn nodes_are_cut_with_their_pods_and_only_then_with_probes() {
     }
     cluster.network.restore("nodes").await.unwrap();
     // 0.0.0.0/0 does not include nodes.
-    cluster.network.disturb("all", cut(pod("b"), Party::Address("0.0.0.0/0".into()))).await.unwrap();
+    cluster.network.disturb("all", cut(pod("b"), Party::address("0.0.0.0/0"))).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, Seen::Timeout);
     assert!(cluster.network.connect(at(&b)).await.is_ok());
-    cluster.network.disturb("all", cut(pod("b"), Party::Node("node-2".into()))).await.unwrap();
+    cluster.network.disturb("all", cut(pod("b"), Party::node("node-2"))).await.unwrap();
     assert!(tokio::time::timeout(NEVER, cluster.network.connect(at(&b))).await.is_err(), "its node was named");
     cluster.stop().await;
 }
