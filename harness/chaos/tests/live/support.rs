@@ -2,6 +2,7 @@
 
 use gauntlet_chaos::Journal;
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::Dialled;
@@ -15,7 +16,7 @@ use kube::api::PostParams;
 use libtest_mimic::Failed;
 use serde_json::json;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub type Outcome = Result<(), Failed>;
 
@@ -82,12 +83,12 @@ pub async fn reaches(fault_context: &FaultContext, from: &str, to: &str) -> Resu
 
 /// Waits until a pod reaches another's port: a restarted container may not be listening yet.
 pub async fn reaches_again(fault_context: &FaultContext, from: &str, to: &str) -> Outcome {
-    let until = Instant::now() + DEADLINE;
-    while !reaches(fault_context, from, to).await? {
-        check(Instant::now() < until, format!("{from} does not reach {to} again"))?;
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    Ok(())
+    let look = async || match reaches(fault_context, from, to).await {
+        Ok(false) => Err("no connection"),
+        ended => Ok(ended.map(drop)),
+    };
+    let what = format!("{from} to reach {to} again");
+    poll_with(Pace::Every(Duration::from_millis(100)), &Quiet, &what, DEADLINE, look).await?
 }
 
 pub fn shown(diagnostics: &Proof) -> Outcome {
