@@ -17,7 +17,7 @@ use kube::Api;
 use kube::api::PostParams;
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -122,16 +122,29 @@ pub struct DenyIngress {
     policy: String,
     labels: BTreeMap<String, String>,
     canary: Canary,
-    made: Option<Instant>,
-    tries: OnceLock<Vec<Try>>,
+    effect: Arc<DenyEffect>,
 }
 
 impl DenyIngress {
     /// `run` is the run label set on every created object.
     pub fn new(run: &str, policy: &str, labels: BTreeMap<String, String>, canary: Canary) -> Self {
-        Self { run: run.to_owned(), policy: policy.to_owned(), labels, canary, made: None, tries: OnceLock::new() }
+        Self { run: run.to_owned(), policy: policy.to_owned(), labels, canary, effect: Arc::default() }
     }
 
+    /// A handle that shows how the policy took effect, once the fault is injected.
+    pub fn effect(&self) -> Arc<DenyEffect> {
+        Arc::clone(&self.effect)
+    }
+}
+
+/// What the canary saw after the policy was created. Empty until then.
+#[derive(Debug, Default)]
+pub struct DenyEffect {
+    made: OnceLock<Instant>,
+    tries: OnceLock<Vec<Try>>,
+}
+
+impl DenyEffect {
     fn tries(&self) -> &[Try] {
         self.tries.get().map_or(&[], Vec::as_slice)
     }
@@ -140,7 +153,7 @@ impl DenyIngress {
     /// final series of denials. The resolution is the time between two probes.
     pub fn enforced_after(&self) -> Option<Duration> {
         let denied = agreed(self.tries(), is_denied)?.first()?;
-        Some(denied.began.duration_since(self.made?))
+        Some(denied.began.duration_since(*self.made.get()?))
     }
 
     /// How the policy denies traffic, if it took effect.
@@ -177,13 +190,13 @@ impl Fault for DenyIngress {
         });
         let policy = serde_json::from_value(policy).map_err(|error| Error::harness(error.to_string()))?;
         let created = api.create(&PostParams::default(), &policy).await;
-        self.made = Some(Instant::now());
+        let _ = self.effect.made.set(Instant::now());
         created.map(drop).map_err(|error| Error::harness(error_message(&error)))
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let (proof, tries) = self.canary.tries(fault_context, true).await;
-        let _ = self.tries.set(tries);
+        let _ = self.effect.tries.set(tries);
         proof
     }
 

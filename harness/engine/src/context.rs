@@ -63,6 +63,8 @@ pub struct ScenarioContext {
     pub(crate) is_disturbed: Arc<AtomicBool>,
     /// The faults that were injected.
     pub(crate) disturbances: Arc<Mutex<Vec<Disturbance>>>,
+    /// Phases whose beginning is not reported.
+    pub(crate) omitted_phases: &'static [Phase],
     pub(crate) emitter: Emitter,
     /// Redacts what the scenario writes to files.
     pub redactor: Redactor,
@@ -82,6 +84,13 @@ impl ScenarioContext {
     #[must_use]
     pub fn asking(&self, endpoints: Vec<Endpoint>) -> Self {
         Self { endpoints: endpoints.into(), ..self.clone() }
+    }
+
+    /// A copy of the context that does not report these phases: for faults that run side by side and so have no common
+    /// phase, or for a fault from which nothing has to recover. Faults are injected, proven and healed as always.
+    #[must_use]
+    pub fn without_phases(&self, phases: &'static [Phase]) -> Self {
+        Self { omitted_phases: phases, ..self.clone() }
     }
 
     /// The contract, resolved for the run's overlay.
@@ -142,7 +151,9 @@ impl ScenarioContext {
 
     /// Reports which part of the scenario begins.
     pub fn phase(&self, phase: Phase) {
-        self.emitter.emit(Event::PhaseStarted { scenario: self.name.clone(), phase });
+        if !self.omitted_phases.contains(&phase) {
+            self.emitter.emit(Event::PhaseStarted { scenario: self.name.clone(), phase });
+        }
     }
 
     /// Adds an informational note to the scenario timeline.

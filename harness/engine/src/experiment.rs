@@ -28,6 +28,8 @@ impl ScenarioContext {
     /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect, which makes the
     /// verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
     ///
+    /// `observe` may call this again to add a fault, which is healed before this one.
+    ///
     /// # Errors
     /// The fault could not be injected or healed, or `observe` failed. The engine heals what is left.
     pub async fn with_fault<F: Fault, T>(
@@ -77,15 +79,28 @@ impl ScenarioContext {
         Ok(Some(Observed { seen, injected_us, effective_us, observed_us, first_healed_us, healed_us }))
     }
 
-    /// Journals and injects a fault, for scenarios that do more than [`ScenarioContext::with_fault`] while it lasts. Its
-    /// record begins with the proof of its effect; complete it with [`ScenarioContext::heal`].
-    ///
-    /// Two scenarios need this: `backup.faulty`, whose stores are tried at the same time and have no common phase, and
-    /// `network.matrix`, which needs to know how its fault took effect.
+    /// Runs `work` under a fault that only prepares it, such as the release that a rollback needs. The fault is
+    /// journalled and healed, but it is not under test: it has no control, no phases and no record in the results.
+    /// Returns the proof of its effect; where that is missing, `work` has not run.
     ///
     /// # Errors
-    /// The fault could not be journalled or injected.
-    pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
+    /// As [`ScenarioContext::with_fault`].
+    pub async fn with_preparation<F: Fault>(
+        &self,
+        fault: F,
+        work: impl Future<Output = Result<(), Error>> + Send,
+    ) -> Result<Proof, Error> {
+        let injected = gauntlet_chaos::inject(&self.fault_context, fault).await?;
+        let effect = injected.effect().clone();
+        if matches!(effect, Proof::Shown(_)) {
+            work.await?;
+        }
+        injected.heal().await?;
+        Ok(effect)
+    }
+
+    /// Journals and injects a fault, and records the proof of its effect.
+    async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
         self.check_undisturbed().await;
         self.is_disturbed.store(true, Ordering::Relaxed);
         let disturbance = fault.disturbance();
@@ -107,10 +122,7 @@ impl ScenarioContext {
     }
 
     /// Heals a fault and records the proof.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
-    pub async fn heal<F: Fault>(&self, ongoing: Ongoing<F>) -> Result<(), Error> {
+    async fn heal<F: Fault>(&self, ongoing: Ongoing<F>) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         let proof = ongoing.injected.heal().await?;
         self.observe(|observations| observations.faults[ongoing.index].healed = proof.clone());
@@ -119,20 +131,16 @@ impl ScenarioContext {
     }
 }
 
-/// A scenario's handle to an active fault.
+/// An active fault and the place of its record.
 #[must_use = "the fault stays until it is healed"]
-pub struct Ongoing<F: Fault> {
+struct Ongoing<F: Fault> {
     injected: Injected<F>,
     index: usize,
     id: FaultId,
 }
 
 impl<F: Fault> Ongoing<F> {
-    pub fn took_effect(&self) -> bool {
+    fn took_effect(&self) -> bool {
         matches!(self.injected.effect(), Proof::Shown(_))
-    }
-
-    pub fn fault(&self) -> &F {
-        self.injected.fault()
     }
 }

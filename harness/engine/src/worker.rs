@@ -339,6 +339,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         pod_addresses: Arc::default(),
         is_disturbed: Arc::default(),
         disturbances: Arc::default(),
+        omitted_phases: &[],
         fault_context: FaultContext {
             cluster: deployed.cluster.clone(),
             view: deployed.view.clone(),

@@ -114,6 +114,19 @@ fn scenarios_name_no_provider_and_no_system_and_the_agent_no_system() {
     }
 }
 
+/// The engine needs these functions of `gauntlet-chaos`, so visibility cannot keep them from scenarios.
+#[test]
+fn scenarios_leave_injecting_and_healing_to_the_engine() {
+    let files = rust_files(&root().join("scenarios/src"));
+    assert!(!files.is_empty());
+    for file in files {
+        let text = std::fs::read_to_string(&file).unwrap();
+        for call in ["inject(", "heal(", "heal_all("] {
+            assert!(!text.contains(call), "{} calls `{call})`: use `ScenarioContext::with_fault`", file.display());
+        }
+    }
+}
+
 #[test]
 fn every_module_has_a_doc_comment() {
     let files: Vec<PathBuf> =

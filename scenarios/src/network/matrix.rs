@@ -24,7 +24,7 @@ use gauntlet_core::matrix::PolicyEffect;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Info, Metric, Unit, names};
+use gauntlet_core::{Capability, Control, Error, Info, Metric, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -104,37 +104,31 @@ impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
         let ctx = self.ctx;
         let canary = self.canary()?;
-        let control = canary.is_answered(ctx.fault_context()).await;
+        let control: Control = canary.is_answered(ctx.fault_context()).await.into();
         let controls = self.questions.controls();
         let before = self.ask("before", &controls, PROBE_TIMEOUT).await;
 
-        ctx.phase(Phase::Inject);
         let labels = parties::canary_labels();
         let fault = DenyIngress::new(&ctx.run, "gauntlet-canary", labels, canary);
-        let fault = ctx.inject(fault, control.into()).await?;
-        let Some(enforcement) = fault.fault().enforcement() else {
-            let is_ignored = fault.fault().is_ignored();
-            ctx.heal(fault).await?;
+        let effect = fault.effect();
+        let observe = async {
+            if let Some(after) = effect.enforced_after() {
+                ctx.measure(Metric::seconds(names::POLICY_ENFORCEMENT_TIME, after.as_secs_f64()));
+            }
+            let sweep = self.sweep().await;
+            Ok((sweep, self.policies().await?))
+        };
+        // The policy selects only the canary, so the system has nothing to recover from.
+        let without_recovery = ctx.without_phases(&[Phase::Recovery]);
+        let observed = without_recovery.with_fault(fault, &control, observe).await?;
+        let (Some(observed), Some(enforcement)) = (observed, effect.enforcement()) else {
+            let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
                 ctx.lacks(Capability::EnforcePolicies);
             }
             return Ok(());
         };
-        if let Some(after) = fault.fault().enforced_after() {
-            ctx.measure(Metric::seconds(names::POLICY_ENFORCEMENT_TIME, after.as_secs_f64()));
-        }
-
-        ctx.phase(Phase::Observe);
-        let started = Instant::now();
-        let mut sweep = self.ask("sweep", &self.questions.everything(), PROBE_TIMEOUT).await;
-        ctx.measure(Metric::new(names::PROBES, sweep.seen.len() as f64, Unit::Probes));
-        ctx.measure(Metric::seconds(names::PROBE_TIME, started.elapsed().as_secs_f64()));
-        let retried = self.ask("retry", &self.questions.retry_candidates(&sweep), RETRY_TIMEOUT).await;
-        sweep.seen.extend(retried.seen);
-        let policies = self.policies().await?;
-
-        ctx.phase(Phase::Heal);
-        ctx.heal(fault).await?;
+        let (sweep, policies) = observed.seen;
         let after = self.ask("after", &controls, PROBE_TIMEOUT).await;
 
         ctx.phase(Phase::Judge);
@@ -148,6 +142,17 @@ impl Trial<'_> {
         ctx.check_input(CheckInput::Matrix(probes));
         ctx.network_matrix(if is_unconfirmed { matrix.unconfirmed() } else { matrix });
         Ok(())
+    }
+
+    /// Probes every cell, and then again where a slow machine could explain the result.
+    async fn sweep(&self) -> Sweep {
+        let started = Instant::now();
+        let mut sweep = self.ask("sweep", &self.questions.everything(), PROBE_TIMEOUT).await;
+        self.ctx.measure(Metric::new(names::PROBES, sweep.seen.len() as f64, Unit::Probes));
+        self.ctx.measure(Metric::seconds(names::PROBE_TIME, started.elapsed().as_secs_f64()));
+        let retried = self.ask("retry", &self.questions.retry_candidates(&sweep), RETRY_TIMEOUT).await;
+        sweep.seen.extend(retried.seen);
+        sweep
     }
 
     async fn policies(&self) -> Result<Policies, Error> {

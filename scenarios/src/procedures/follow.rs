@@ -10,7 +10,7 @@ use gauntlet_chaos::commands::Before;
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history::is_trimmed;
-use gauntlet_chaos::{Disturbance, Fault, Injected, inject};
+use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::kubectl::{Ended, Kubectl};
 use gauntlet_cluster::nodes;
 use gauntlet_cluster::startup::Workload;
@@ -88,9 +88,22 @@ impl<'a> Commands<'a> {
             ));
         }
         let release = match &procedure.expect {
-            Effect::RolledBack(names) => self.release_to_roll_back(names).await?,
+            Effect::RolledBack(names) => self.release_to_roll_back(names).await,
             _ => None,
         };
+        let work = self.run_and_judge(procedure, check);
+        let Some(release) = release else { return work.await };
+        if let Proof::Missing(why) = self.ctx.with_preparation(release, work).await? {
+            let seen = match why {
+                Unproven::TimedOut { last_seen, .. } => format!("; last seen: {last_seen}"),
+                _ => String::new(),
+            };
+            return Err(Error::harness(format!("there is no release to roll back: its pods did not take over{seen}")));
+        }
+        Ok(())
+    }
+
+    async fn run_and_judge(&self, procedure: &Procedure, check: Check) -> Result<(), Error> {
         let (deployment, node) = (self.ctx.deployment(), self.node.as_deref());
         let snapshot = self.ctx.view().snapshot();
         let templates = self.before_release(&procedure.expect, &snapshot);
@@ -98,10 +111,7 @@ impl<'a> Commands<'a> {
         if !self.run_all(procedure).await? || !self.judge(procedure, &expected, check).await {
             self.has_failed.store(true, Ordering::Relaxed);
         }
-        match release {
-            Some(release) => release.heal().await.map(drop),
-            None => Ok(()),
-        }
+        Ok(())
     }
 
     /// The pod templates that a rollback must restore. Before a release, records the current ones.
@@ -188,8 +198,8 @@ impl<'a> Commands<'a> {
         manifests::write(path, objects, &self.ctx.run)
     }
 
-    /// A rollback needs a release. Rolls one out if no earlier procedure did.
-    async fn release_to_roll_back(&self, names: &[Ref]) -> Result<Option<Injected<FailingRelease>>, Error> {
+    /// A rollback needs a release. Returns the one to roll out if no earlier procedure did.
+    async fn release_to_roll_back(&self, names: &[Ref]) -> Option<FailingRelease> {
         let ctx = self.ctx;
         let is_named = |deployment: &&Arc<Deployment>| self.is_named(names, deployment);
         let settled = |snapshot: &Snapshot| {
@@ -209,20 +219,7 @@ impl<'a> Commands<'a> {
         };
         let unreleased = snapshot.deployments.iter().filter(is_named).filter(is_as_before);
         let releases: Vec<Release> = unreleased.filter_map(|it| Release::of(it, Defect::Unnoticed)).collect();
-        if releases.is_empty() {
-            return Ok(None);
-        }
-        let release = inject(ctx.fault_context(), FailingRelease::new(Defect::Unnoticed, releases)).await?;
-        if let Proof::Missing(why) = release.effect() {
-            let seen = match why {
-                Unproven::TimedOut { last_seen, .. } => format!("; last seen: {last_seen}"),
-                _ => String::new(),
-            };
-            let error = Error::harness(format!("there is no release to roll back: its pods did not take over{seen}"));
-            release.heal().await?;
-            return Err(error);
-        }
-        Ok(Some(release))
+        (!releases.is_empty()).then(|| FailingRelease::new(Defect::Unnoticed, releases))
     }
 
     /// Why the procedure cannot be judged on this cluster, if so.

@@ -51,9 +51,11 @@ impl Scenario for BackupFaulty {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        // The trials inject and heal at their own pace, so the phases of one fault are not those of the scenario.
+        let side_by_side = ctx.without_phases(&[Phase::Inject, Phase::Observe, Phase::Heal, Phase::Recovery]);
         let mut trials: Vec<Box<dyn Trial + '_>> = Vec::new();
         for target in targets(ctx.deployment()) {
-            trials.push(trial(ctx, target).await?);
+            trials.push(trial(&side_by_side, target).await?);
         }
         // Backups of different stores are independent, so they run concurrently and their retries overlap.
         ctx.phase(Phase::Control);

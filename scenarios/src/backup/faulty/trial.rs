@@ -12,13 +12,14 @@ use crate::backup::settling::settled;
 use crate::backup::take::{self, Entry, Target};
 use crate::backup::wipe::Wipe;
 use async_trait::async_trait;
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use gauntlet_chaos::cut::CutFile;
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::jobs::{self, Ended};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::{Check, Control, Error, Finding, Observed, Proof, Situation, names};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_engine::experiment::Ongoing;
 use std::time::Duration;
 
 /// A volume size that holds any backup of the test dataset.
@@ -27,6 +28,9 @@ const PLENTY: VolumeSize = VolumeSize { bytes: 64 << 20, tried: 1 << 20 };
 /// How long stopped members may still be considered alive: a leader without a quorum notices within about twenty
 /// seconds, and each attempt to read takes up to the client timeout.
 const UNREADABLE_WITHIN: Duration = Duration::from_secs(90);
+
+/// The time of a backup whose job succeeded and that may be complete, and the outage during which it was taken.
+type Taken<'a> = (String, &'a Outage);
 
 /// The steps of a trial, for any kind of store.
 #[async_trait]
@@ -113,45 +117,21 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         let room = VolumeSize { bytes: checks::too_small(healthy.need), tried: healthy.need };
         let job = room::job(ctx, self.target, &name, room).await?;
         let fault = SmallVolume { namespace: namespace.to_owned(), name: name.clone(), job, need: healthy.need };
-        let fault = ctx.inject(fault, healthy.control.clone()).await?;
-        if fault.took_effect() {
+        let observe = async {
             let within = self.target.backup.within.0;
             let ended = take::await_end(ctx, namespace, &name, within).await.ok();
             let left = room::left(ctx, namespace, &name).await;
             let left = left.map(|all| checks::named_like_backups(&self.target.patterns(), &all.concat()));
             let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(Situation::VolumeFull);
             ctx.record(checks::incomplete(&check, ended.as_ref(), left, within));
-        }
-        ctx.heal(fault).await
+            Ok(())
+        };
+        ctx.with_fault(fault, &healthy.control, observe).await.map(drop)
     }
 
-    /// Injects the outages one after the other and takes a backup during each. Returns the backups whose jobs succeeded
-    /// and that may be complete, each with its outage.
-    async fn outages(&self, healthy: &Healthy<K>) -> Result<Vec<(String, &Outage)>, Error> {
-        let mut faults = Vec::new();
-        let mut taken = Vec::new();
-        for outage in &self.outages {
-            if !self.go_down(outage, healthy, &mut faults).await? {
-                break;
-            }
-            let (ended, entries) = self.take(outage.word).await?;
-            let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(outage.situation.clone());
-            if !outage.readable && self.dataset.dump().await.is_ok() {
-                self.ctx.record(check.unknown(Finding::DataReadable));
-            } else if outage.copied && ended.as_ref().is_some_and(|ended| ended.succeeded) {
-                match self.time(ended.as_ref(), &entries) {
-                    Ok(time) => taken.push((time, outage)),
-                    Err(finding) => self.ctx.record(check.broken(finding)),
-                }
-            } else {
-                let left = checks::named_like_backups(&self.target.patterns(), &entries);
-                let within = self.target.backup.within.0;
-                self.ctx.record(checks::incomplete(&check, ended.as_ref(), Ok(left), within));
-            }
-        }
-        while let Some(fault) = faults.pop() {
-            self.ctx.heal(fault).await?;
-        }
+    /// Takes a backup during each outage, and waits until the store is as before.
+    async fn outages(&self, healthy: &Healthy<K>) -> Result<Vec<Taken<'_>>, Error> {
+        let taken = self.go_down(&self.outages, 0, healthy.control.clone()).await?;
         let read = settled(self.ctx, &self.dataset, &healthy.before).await;
         match read.compare() {
             Ok(comparison) if comparison.is_same() => Ok(taken),
@@ -159,28 +139,65 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         }
     }
 
-    /// Stops the outage's members. Returns whether they are down and, where expected, the data is unreadable.
-    async fn go_down(
-        &self,
-        outage: &Outage,
-        healthy: &Healthy<K>,
-        faults: &mut Vec<Ongoing<HoldContainer>>,
-    ) -> Result<bool, Error> {
+    /// Stops the members of the outages one after the other and takes a backup during each outage; `down` members of
+    /// the first are already stopped. Each fault lasts while the later ones are observed, so members return in reverse
+    /// order. Goes no further after a fault or an outage without its effect.
+    fn go_down<'s>(
+        &'s self,
+        outages: &'s [Outage],
+        down: usize,
+        control: Control,
+    ) -> BoxFuture<'s, Result<Vec<Taken<'s>>, Error>> {
+        let work = async move {
+            let Some((outage, later)) = outages.split_first() else { return Ok(Vec::new()) };
+            if let Some(pod) = outage.pods.get(down) {
+                let fault = self.hold(pod)?;
+                let rest = self.go_down(outages, down + 1, control.clone());
+                let observed = self.ctx.with_fault(fault, &control, rest).await?;
+                return Ok(observed.map(|observed| observed.seen).unwrap_or_default());
+            }
+            if !outage.readable && !self.becomes_unreadable(outage).await {
+                return Ok(Vec::new());
+            }
+            let time = self.take_during(outage).await?;
+            let mut taken = self.go_down(later, 0, control).await?;
+            if let Some(time) = time {
+                taken.insert(0, (time, outage));
+            }
+            Ok(taken)
+        };
+        work.boxed()
+    }
+
+    /// The fault that stops a member of the store.
+    fn hold(&self, pod: &str) -> Result<HoldContainer, Error> {
         let workload = self.ctx.deployment().workload(&self.target.store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness("the store has no workload"))?;
         let container = workload.container.as_deref().unwrap_or(&workload.name.value);
-        for pod in &outage.pods {
-            let fault = HoldContainer::new(&workload.namespace.value, pod, container);
-            let fault = self.ctx.inject(fault, healthy.control.clone()).await?;
-            let took_effect = fault.took_effect();
-            faults.push(fault);
-            if !took_effect {
-                return Ok(false);
+        Ok(HoldContainer::new(&workload.namespace.value, pod, container))
+    }
+
+    /// Takes a backup during an outage. Returns its time if its job succeeded and it may be complete.
+    async fn take_during(&self, outage: &Outage) -> Result<Option<String>, Error> {
+        let (ended, entries) = self.take(outage.word).await?;
+        let check = self.check(names::INCOMPLETE_BACKUP_REPORTED).when(outage.situation.clone());
+        if !outage.readable && self.dataset.dump().await.is_ok() {
+            self.ctx.record(check.unknown(Finding::DataReadable));
+        } else if outage.copied && ended.as_ref().is_some_and(|ended| ended.succeeded) {
+            match self.time(ended.as_ref(), &entries) {
+                Ok(time) => return Ok(Some(time)),
+                Err(finding) => self.ctx.record(check.broken(finding)),
             }
+        } else {
+            let left = checks::named_like_backups(&self.target.patterns(), &entries);
+            let within = self.target.backup.within.0;
+            self.ctx.record(checks::incomplete(&check, ended.as_ref(), Ok(left), within));
         }
-        if outage.readable {
-            return Ok(true);
-        }
+        Ok(None)
+    }
+
+    /// Waits until a full read fails, and records whether it did.
+    async fn becomes_unreadable(&self, outage: &Outage) -> bool {
         let what = format!("{} to fail a full read", self.target.store.name.value);
         let look = async || match self.dataset.dump().await {
             Err(why) => Ok(why),
@@ -193,7 +210,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
             Ok(why) => check.held(Finding::message(why)),
             Err(late) => check.unknown(late.finding(None)),
         });
-        Ok(is_unreadable)
+        is_unreadable
     }
 
     /// Empties the store and restores a backup whose job succeeded in that situation. If all data is restored, returns
@@ -205,10 +222,8 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         (word, situation): (&str, Situation),
     ) -> Result<Option<Control>, Error> {
         let store = self.target.store.name.value.clone();
-        let fault = self.ctx.inject(Wipe { store, dataset: &self.dataset }, healthy.control.clone()).await?;
-        let took_effect = fault.took_effect();
-        self.ctx.heal(fault).await?;
-        if !took_effect {
+        let fault = Wipe { store, dataset: &self.dataset };
+        if self.ctx.with_fault(fault, &healthy.control, async { Ok(()) }).await?.is_none() {
             return Ok(None);
         }
         let check = self.check(names::COMPLETE_BACKUP_RESTORES).when(situation);
@@ -227,16 +242,17 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         for (number, pattern) in self.target.patterns().iter().enumerate() {
             let file = files::fill(pattern, time);
             let claim = self.target.claim(self.ctx).await?;
-            let fault = self.ctx.inject(CutFile::new(claim, &file), control.clone()).await?;
-            if fault.took_effect() {
+            let fault = CutFile::new(claim, &file);
+            let observe = async {
                 let check = self.check(names::TRUNCATED_BACKUP_REFUSED);
                 let part = self.word(&format!("cut-{number}"));
                 self.ctx.record(match restore::restore(self.ctx, self.target, time, &part).await? {
                     Ok(()) => check.broken(Finding::RestoredDamaged { file, damage: Damage::Half }),
                     Err(finding) => check.held(finding),
                 });
-            }
-            self.ctx.heal(fault).await?;
+                Ok(())
+            };
+            self.ctx.with_fault(fault, control, observe).await?;
         }
         let check = self.check(names::INTACT_BACKUP_RESTORES);
         self.ctx.record(match restore::restore(self.ctx, self.target, time, &self.word("again")).await? {
