@@ -4,6 +4,7 @@ use crate::disturbance::Disturbance;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::Write;
@@ -121,14 +122,50 @@ fn read(path: &Path) -> Result<Vec<Entry>, Error> {
     };
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
     let parse = |line: &str| {
-        serde_json::from_str(line).with_context(|| format!("the fault journal {} is damaged", path.display()))
+        let entry = serde_json::from_str::<Entry>(line).or_else(|error| from_earlier_form(line).ok_or(error));
+        entry.with_context(|| format!("the fault journal {} is damaged", path.display()))
     };
     whole.lines().map(parse).collect()
+}
+
+/// Reads a traffic fault as earlier builds wrote it, so that their dead runs are still cleaned up.
+fn from_earlier_form(line: &str) -> Option<Entry> {
+    let mut entry: Value = serde_json::from_str(line).ok()?;
+    if let Some(fault) = entry.pointer_mut("/disturbance/fault").and_then(Value::as_object_mut) {
+        let both_ways = fault.remove("both-ways")?;
+        fault.insert("both_ways".to_owned(), both_ways);
+    }
+    for field in ["effect", "fault/effect", "fault/from", "fault/to"] {
+        if let Some(value) = entry.pointer_mut(&format!("/disturbance/{field}")) {
+            *value = with_kind(value)?;
+        }
+    }
+    serde_json::from_value(entry).ok()
+}
+
+/// Converts an effect or parties of the earlier form: `{"node": "a"}` becomes `{"kind": "node", "name": "a"}`.
+fn with_kind(earlier: &Value) -> Option<Value> {
+    let (kind, content) = match earlier {
+        Value::Array(parties) => return parties.iter().map(with_kind).collect::<Option<Vec<_>>>().map(Value::Array),
+        Value::String(kind) => return Some(json!({"kind": kind})),
+        other => other.as_object()?.iter().next()?,
+    };
+    match kind.as_str() {
+        "node" => Some(json!({"kind": kind, "name": content})),
+        "address" => Some(json!({"kind": kind, "address": content})),
+        _ => {
+            let fields = content.as_object()?.iter().map(|(name, value)| (name.replace('-', "_"), value.clone()));
+            let mut fields: Map<String, Value> = fields.collect();
+            fields.insert("kind".to_owned(), json!(kind));
+            Some(Value::Object(fields))
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
     use std::os::unix::fs::PermissionsExt;
 
     fn cordon(node: &str) -> Disturbance {
@@ -146,6 +183,36 @@ mod tests {
         let open = Journal::open(&path).unwrap().still_open().unwrap();
         let left: Vec<Disturbance> = open.into_iter().map(|open| open.disturbance).collect();
         assert_eq!(left, [cordon("c"), cordon("a")]);
+    }
+
+    #[test]
+    fn traffic_faults_of_earlier_builds_are_still_read() {
+        let fault = TrafficFault {
+            from: vec![Party::pod("a", "b"), Party::node("n")],
+            to: vec![Party::address("10.0.0.1")],
+            both_ways: true,
+            ports: vec![80],
+            effect: Effect::Cut,
+        };
+        for (earlier, expected) in [
+            (
+                json!({"disturbance": "traffic", "id": "t", "fault": {
+                    "from": [{"pod": {"namespace": "a", "name": "b"}}, {"node": "n"}],
+                    "to": [{"address": "10.0.0.1"}], "both-ways": true, "ports": [80], "effect": "cut"}}),
+                Disturbance::Traffic { id: "t".into(), fault },
+            ),
+            (
+                json!({"disturbance": "shape-node", "node": "n", "effect": {"delay": {"ms": 9, "jitter-ms": 1}}}),
+                Disturbance::ShapeNode { node: "n".into(), effect: Effect::Delay { ms: 9, jitter_ms: 1 } },
+            ),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("journal.jsonl");
+            let entry = json!({"entry": "begun", "id": 1, "cluster": "k", "disturbance": earlier});
+            std::fs::write(&path, format!("{entry}\n")).unwrap();
+            let open = Journal::open(&path).unwrap().still_open().unwrap();
+            assert_eq!(open, [Open { id: 1, cluster: "k".into(), disturbance: expected }]);
+        }
     }
 
     #[test]
