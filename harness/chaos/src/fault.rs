@@ -1,7 +1,7 @@
 //! Injecting a fault, proving that it took effect, healing it, proving that it is healed.
 
 use crate::disturbance::Disturbance;
-use crate::journal::Journal;
+use crate::journal::{Journal, Open};
 use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -113,12 +113,16 @@ impl<F: Fault> Injected<F> {
 
 /// Heals all of one cluster's open faults in the journal, continuing past errors.
 pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
-    let open = match journal.still_open() {
-        Ok(open) => open,
-        Err(error) => return vec![error],
-    };
+    match journal.still_open() {
+        Ok(open) => heal_listed(journal, &open, cluster).await,
+        Err(error) => vec![error],
+    }
+}
+
+/// Heals those of the listed faults that are in this cluster, continuing past errors.
+pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Cluster) -> Vec<Error> {
     let mut errors = Vec::new();
-    for open in open.into_iter().filter(|open| open.cluster == cluster.id()) {
+    for open in listed.iter().filter(|open| open.cluster == cluster.id()) {
         let healed = match open.disturbance.heal(cluster).await {
             Ok(()) => journal.healed(open.id),
             Err(error) => Err(error.doing(format!("cannot heal `{}`", open.disturbance))),

@@ -27,6 +27,15 @@ enum Entry {
     Healed { id: u64 },
 }
 
+/// What can be read of a journal.
+#[derive(Debug)]
+pub struct Readable {
+    /// The faults that are not yet healed, latest first, which is the order in which to heal them.
+    pub open: Vec<Open>,
+    /// One error for each line that is not an entry. Such a line may stand for an open fault.
+    pub damaged: Vec<Error>,
+}
+
 /// One run's journal.
 pub struct Journal {
     path: PathBuf,
@@ -39,15 +48,18 @@ struct State {
 }
 
 impl Journal {
-    /// Creates a journal, or opens an existing one for appending.
+    /// Creates a journal, or opens an existing one for appending. Only one process may have it open.
     ///
     /// # Errors
-    /// The file cannot be opened or is damaged.
+    /// The file cannot be opened.
     pub fn open(path: &Path) -> Result<Self, Error> {
         let doing = || format!("cannot open the fault journal {}", path.display());
-        let next = read(path)?.iter().map(Entry::id).max().map_or(1, |id| id + 1);
+        let lines = complete_lines(path)?;
+        let next = entries(&lines).flatten().map(|entry| entry.id()).max().map_or(1, |id| id + 1);
         // Mode 0600: the journal holds whole Jobs, including any plain-text passwords in their manifests.
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path).with_context(doing)?;
+        // An entry that is appended to a truncated line could not be read.
+        file.set_len(lines.len() as u64).with_context(doing)?;
         Ok(Self { path: path.to_owned(), state: Mutex::new(State { file, next }) })
     }
 
@@ -77,20 +89,31 @@ impl Journal {
     /// The faults that are not yet healed, latest first, which is the order in which to heal them.
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// The file cannot be read or is damaged.
     pub fn still_open(&self) -> Result<Vec<Open>, Error> {
-        let mut open = BTreeMap::new();
-        for entry in read(&self.path)? {
+        let Readable { open, damaged } = self.readable()?;
+        damaged.into_iter().next().map_or(Ok(open), Err)
+    }
+
+    /// Like [`Self::still_open`], but continues past damaged lines.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn readable(&self) -> Result<Readable, Error> {
+        let lines = complete_lines(&self.path)?;
+        let (mut open, mut damaged) = (BTreeMap::new(), Vec::new());
+        for (index, entry) in entries(&lines).enumerate() {
             match entry {
-                Entry::Begun { id, cluster, disturbance } => {
+                Some(Entry::Begun { id, cluster, disturbance }) => {
                     open.insert(id, Open { id, cluster, disturbance: *disturbance });
                 }
-                Entry::Healed { id } => {
+                Some(Entry::Healed { id }) => {
                     open.remove(&id);
                 }
+                None => damaged.push(damaged_line(&self.path, index + 1)),
             }
         }
-        Ok(open.into_values().rev().collect())
+        Ok(Readable { open: open.into_values().rev().collect(), damaged })
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, State> {
@@ -114,18 +137,31 @@ impl Entry {
 }
 
 /// Reads all complete lines. A last line truncated by a crash was never acted on.
-fn read(path: &Path) -> Result<Vec<Entry>, Error> {
-    let text = match std::fs::read_to_string(path) {
-        Ok(text) => text,
+fn complete_lines(path: &Path) -> Result<Vec<u8>, Error> {
+    let mut bytes = match std::fs::read(path) {
+        Ok(bytes) => bytes,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(vec![]),
         Err(error) => return Err(error).with_context(|| format!("cannot read the fault journal {}", path.display())),
     };
-    let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    let parse = |line: &str| {
-        let entry = serde_json::from_str::<Entry>(line).or_else(|error| from_earlier_form(line).ok_or(error));
-        entry.with_context(|| format!("the fault journal {} is damaged", path.display()))
-    };
-    whole.lines().map(parse).collect()
+    let length = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+    bytes.truncate(length);
+    Ok(bytes)
+}
+
+/// The entry of each line; `None` for a damaged line.
+fn entries(lines: &[u8]) -> impl Iterator<Item = Option<Entry>> {
+    lines.split_inclusive(|byte| *byte == b'\n').map(|line| {
+        let line = std::str::from_utf8(line).ok()?;
+        serde_json::from_str::<Entry>(line).ok().or_else(|| from_earlier_form(line))
+    })
+}
+
+/// Quotes neither the line nor the parser's message, since they may contain passwords.
+fn damaged_line(path: &Path, number: usize) -> Error {
+    let path = path.display();
+    Error::harness(format!("line {number} of the fault journal {path} is damaged, or from another version of Gauntlet"))
+        .hint("if the line names a fault in a cluster that still exists, heal that fault by hand")
+        .hint("then delete the line and run `gauntlet clean`")
 }
 
 /// Reads a traffic fault as earlier builds wrote it, so that their dead runs are still cleaned up.
@@ -231,5 +267,33 @@ mod tests {
         let text = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
         assert_eq!(Journal::open(&path).unwrap().still_open().unwrap().len(), 1);
+    }
+
+    #[test]
+    fn an_entry_after_a_truncated_line_is_readable() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("journal.jsonl");
+        let id = Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
+        let journal = Journal::open(&path).unwrap();
+        journal.healed(id).unwrap();
+        assert!(journal.still_open().unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_damaged_line_is_named_and_the_others_are_read() {
+        for line in [&b"{\"entry\": \"hunter2\"}\n"[..], &b"\xff\n"[..]] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("journal.jsonl");
+            Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+            OpenOptions::new().append(true).open(&path).unwrap().write_all(line).unwrap();
+            let journal = Journal::open(&path).unwrap();
+            journal.begin("k", &cordon("b")).unwrap();
+            let Readable { open, damaged } = journal.readable().unwrap();
+            assert_eq!(open.len(), 2);
+            assert_eq!(damaged, [damaged_line(&path, 2)]);
+            assert_eq!(journal.still_open(), Err(damaged_line(&path, 2)));
+        }
     }
 }

@@ -2,7 +2,9 @@
 
 use crate::folder::RunRecord;
 use crate::retained;
-use gauntlet_chaos::fault::heal_all;
+use gauntlet_chaos::Journal;
+use gauntlet_chaos::fault::heal_listed;
+use gauntlet_chaos::journal::{Open, Readable};
 use gauntlet_cluster::Provider;
 use gauntlet_core::Error;
 use std::collections::BTreeSet;
@@ -21,6 +23,7 @@ pub struct Cleaned {
 
 /// Deletes the clusters of dead runs unless they are retained, heals the faults of dead runs in clusters that still
 /// exist, and removes the run records. Faults in a deleted cluster count as healed. Continues after errors.
+/// A record stays while its fault journal has damaged lines.
 pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
     let mut cleaned = Cleaned::default();
     let records = match RunRecord::dead(state_dir) {
@@ -31,6 +34,13 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
         }
     };
     for record in records {
+        let record = match record {
+            Ok(record) => record,
+            Err(error) => {
+                cleaned.errors.push(error);
+                continue;
+            }
+        };
         if record.provider() != provider.key() {
             cleaned.elsewhere.push(format!("run {} used {}", record.run(), record.provider()));
             continue;
@@ -40,11 +50,8 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
         } else {
             delete_clusters(state_dir, provider, |id| is_of(id, record.run()), &mut cleaned).await;
         }
-        if let Err(error) = heal(&record, provider, &mut cleaned).await {
-            cleaned.errors.push(error);
-            continue;
-        }
-        cleaned.errors.extend(record.close().err());
+        let closed = heal_and_close(record, provider, &mut cleaned).await;
+        cleaned.errors.extend(closed.err());
     }
     cleaned
 }
@@ -95,13 +102,21 @@ async fn delete_clusters(
     }
 }
 
-async fn heal(record: &RunRecord, provider: &dyn Provider, cleaned: &mut Cleaned) -> Result<(), Error> {
-    let open = record.journal.still_open()?;
+async fn heal_and_close(record: RunRecord, provider: &dyn Provider, cleaned: &mut Cleaned) -> Result<(), Error> {
+    let journal = record.journal()?;
+    let Readable { open, damaged } = journal.readable()?;
+    let is_intact = damaged.is_empty();
+    cleaned.errors.extend(damaged);
+    heal(&journal, &open, provider, cleaned).await?;
+    if is_intact { record.close() } else { Ok(()) }
+}
+
+async fn heal(journal: &Journal, open: &[Open], provider: &dyn Provider, cleaned: &mut Cleaned) -> Result<(), Error> {
     let clusters: BTreeSet<&str> = open.iter().map(|open| open.cluster.as_str()).collect();
     for id in clusters {
         match provider.find(id).await? {
             Some(cluster) => {
-                let errors = heal_all(&record.journal, cluster.as_ref()).await;
+                let errors = heal_listed(journal, open, cluster.as_ref()).await;
                 if errors.is_empty() {
                     cleaned.done.push(format!("healed the faults of a dead run in cluster {id}"));
                 }
@@ -109,7 +124,7 @@ async fn heal(record: &RunRecord, provider: &dyn Provider, cleaned: &mut Cleaned
             }
             None => {
                 for open in open.iter().filter(|open| open.cluster == id) {
-                    record.journal.healed(open.id)?;
+                    journal.healed(open.id)?;
                 }
             }
         }

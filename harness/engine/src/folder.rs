@@ -4,9 +4,9 @@ use gauntlet_chaos::Journal;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, RunId};
 use std::fs::{DirBuilder, File, TryLockError};
+use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, chown};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// `reports/<run-id>/`. Accessible only to its owner, since a deployment's logs may contain sensitive data.
 #[derive(Debug, Clone)]
@@ -79,7 +79,6 @@ fn file_name(scenario: &str) -> String {
 /// The record of a run that is under way: its lock is held while the run lives.
 pub struct RunRecord {
     path: PathBuf,
-    pub journal: Arc<Journal>,
     _lock: File,
 }
 
@@ -98,8 +97,20 @@ impl RunRecord {
         if keep {
             File::create(path.join(KEEP)).with_context(doing)?;
         }
-        let journal = Arc::new(Journal::open(&path.join("journal.jsonl"))?);
-        Ok(Self { path, journal, _lock: lock })
+        Ok(Self { path, _lock: lock })
+    }
+
+    /// Opens the run's fault journal.
+    ///
+    /// # Errors
+    /// The journal cannot be opened.
+    pub fn journal(&self) -> Result<Journal, Error> {
+        Journal::open(&self.path.join("journal.jsonl")).map_err(|error| {
+            let path = self.path.display();
+            error.hint(format!(
+                "make the file readable and writable, or heal the run's faults by hand and delete {path}"
+            ))
+        })
     }
 
     /// The run's id.
@@ -122,28 +133,29 @@ impl RunRecord {
     /// # Errors
     /// The record cannot be read or removed.
     pub fn close(self) -> Result<(), Error> {
-        if !self.journal.still_open()?.is_empty() {
+        if !self.journal()?.still_open()?.is_empty() {
             return Ok(());
         }
         let path = &self.path;
         std::fs::remove_dir_all(path).with_context(|| format!("cannot remove {}", path.display()))
     }
 
-    /// Records of dead runs. Each holds its lock, so that no other process cleans up the same run.
+    /// Records of dead runs. Each holds its lock, so that no other process cleans up the same run. An inner error
+    /// stands for a record whose lock cannot be tested.
     ///
     /// # Errors
     /// The folder of records cannot be read.
-    pub fn dead(state_dir: &Path) -> Result<Vec<Self>, Error> {
-        Ok(entries(state_dir)?.into_iter().filter_map(Self::claim).collect())
+    pub fn dead(state_dir: &Path) -> Result<Vec<Result<Self, Error>>, Error> {
+        Ok(entries(state_dir)?.into_iter().filter_map(|path| Self::claim(path).transpose()).collect())
     }
 
-    /// Ids of the active runs.
+    /// Ids of the active runs, and of those whose lock cannot be tested.
     ///
     /// # Errors
     /// The folder of records cannot be read.
     pub fn alive(state_dir: &Path) -> Result<Vec<String>, Error> {
         let dead = Self::dead(state_dir)?;
-        let is_dead = |run: &String| dead.iter().any(|dead| dead.run() == run);
+        let is_dead = |run: &String| dead.iter().flatten().any(|dead| dead.run() == run);
         Ok(entries(state_dir)?
             .iter()
             .filter_map(|path| Some(path.file_name()?.to_str()?.to_owned()))
@@ -151,15 +163,23 @@ impl RunRecord {
             .collect())
     }
 
-    /// Locks the record; `None` if its run is still active.
-    fn claim(path: PathBuf) -> Option<Self> {
-        let lock = File::create(path.join("lock")).ok()?;
+    /// Locks the record; `None` if its run is still active, or there is no record at this path.
+    fn claim(path: PathBuf) -> Result<Option<Self>, Error> {
+        let file = path.join("lock");
+        let untested = |error: std::io::Error| {
+            Error::harness(format!("cannot test the lock {}: {error}", file.display()))
+                .hint("run `gauntlet clean` as the user who started that run")
+        };
+        let lock = match File::create(&file) {
+            Ok(lock) => lock,
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => return Ok(None),
+            Err(error) => return Err(untested(error)),
+        };
         match lock.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock | TryLockError::Error(_)) => return None,
+            Ok(()) => Ok(Some(Self { path, _lock: lock })),
+            Err(TryLockError::WouldBlock) => Ok(None),
+            Err(TryLockError::Error(error)) => Err(untested(error)),
         }
-        let journal = Arc::new(Journal::open(&path.join("journal.jsonl")).ok()?);
-        Some(Self { path, journal, _lock: lock })
     }
 }
 
@@ -174,7 +194,7 @@ fn entries(state_dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let runs = runs(state_dir);
     match std::fs::read_dir(&runs) {
         Ok(entries) => Ok(entries.filter_map(|entry| Some(entry.ok()?.path())).collect()),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(vec![]),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(vec![]),
         Err(error) => Err(error).with_context(|| format!("cannot list {}", runs.display())),
     }
 }
@@ -193,23 +213,43 @@ mod tests {
         let state = tempfile::tempdir().unwrap();
         let run = RunId::new(0, 1);
         let record = RunRecord::create(state.path(), &run, "embedded", false).unwrap();
-        record.journal.begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
+        record.journal().unwrap().begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
         assert!(RunRecord::dead(state.path()).unwrap().is_empty());
         drop(record);
         let dead = RunRecord::dead(state.path()).unwrap();
-        assert_eq!(dead[0].journal.still_open().unwrap().len(), 1);
+        assert_eq!(dead[0].as_ref().unwrap().journal().unwrap().still_open().unwrap().len(), 1);
     }
 
     #[test]
     fn a_healed_run_is_forgotten_and_an_open_one_is_not() {
         let state = tempfile::tempdir().unwrap();
         let record = RunRecord::create(state.path(), &RunId::new(0, 1), "embedded", false).unwrap();
-        let id = record.journal.begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
+        let id = record.journal().unwrap().begin("c", &Disturbance::Cordon { node: "n".into() }).unwrap();
         record.close().unwrap();
-        let reclaimed = RunRecord::dead(state.path()).unwrap().pop().unwrap();
-        reclaimed.journal.healed(id).unwrap();
+        let reclaimed = RunRecord::dead(state.path()).unwrap().pop().unwrap().unwrap();
+        reclaimed.journal().unwrap().healed(id).unwrap();
         reclaimed.close().unwrap();
         assert!(RunRecord::dead(state.path()).unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_run_whose_journal_cannot_be_opened_is_dead_and_its_record_stays() {
+        let (state, run) = (tempfile::tempdir().unwrap(), RunId::new(0, 1));
+        drop(RunRecord::create(state.path(), &run, "embedded", false).unwrap());
+        let journal = runs(state.path()).join(run.as_str()).join("journal.jsonl");
+        std::fs::create_dir(&journal).unwrap();
+        assert!(RunRecord::alive(state.path()).unwrap().is_empty());
+        let error = RunRecord::dead(state.path()).unwrap().pop().unwrap().unwrap().close().unwrap_err();
+        assert!(error.message.contains("journal.jsonl") && journal.exists(), "{error}");
+        RunRecord::create(state.path(), &RunId::new(0, 2), "embedded", false).unwrap().close().unwrap();
+    }
+
+    #[test]
+    fn a_run_whose_lock_cannot_be_tested_is_an_error_and_counts_as_alive() {
+        let state = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(runs(state.path()).join("r1/lock")).unwrap();
+        assert!(RunRecord::dead(state.path()).unwrap()[0].is_err());
+        assert_eq!(RunRecord::alive(state.path()).unwrap(), ["r1"]);
     }
 
     #[test]

@@ -201,12 +201,13 @@ pub async fn run(
     options.system = options.system.with_programs(options.provider.pulls_images());
     let record =
         RunRecord::create(&options.state_dir, &options.run, &options.provider.key(), options.keep == Keep::Always)?;
+    let journal = Arc::new(record.journal()?);
     let bus = Bus::start(&options.folder.events(), consumers, options.redactor.clone())?;
     let emitter = bus.emitter();
     let header = header(&options);
     let origin = Origin::of(&header);
     emitter.emit(Event::RunStarted(header));
-    let exit = execute(options, origin, &emitter, record.journal.clone(), interrupted.clone()).await;
+    let exit = execute(options, origin, &emitter, journal, interrupted.clone()).await;
     if interrupted.is_cancelled() {
         emitter.emit(Event::Interrupted);
     }

@@ -29,6 +29,7 @@ live_test::main_of_waiting_tests![
     ended::an_interrupted_run_deletes_its_cluster,
     orphans::clusters_without_a_record_are_deleted_only_with_yes,
     orphans::unrecorded_clusters_of_local_dead_runs_are_deleted,
+    orphans::clean_reports_a_damaged_journal_and_does_the_rest,
     orphans::a_docker_failure_is_reported_only_with_cluster_kind,
     nodes::clean_heals_node_faults_of_a_killed_run,
     refused::all_missing_programs_are_reported_and_nothing_is_started,

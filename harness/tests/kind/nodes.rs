@@ -27,7 +27,7 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
         // The run was killed before it injected this fault.
         (outage("node-5", Outage::Stop), "version"),
     ] {
-        dead.journal.begin(&id, &disturbance).expect("it is on record");
+        dead.journal().expect("a journal").begin(&id, &disturbance).expect("it is on record");
         machine.docker(command);
     }
     drop(dead);

@@ -1,6 +1,7 @@
 //! Clusters that exist in Docker but are not recorded.
 
 use crate::machine::{Machine, NOWHERE};
+use gauntlet_chaos::Disturbance;
 use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
 
@@ -43,6 +44,32 @@ pub fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
     assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
     assert!(machine.lists_cluster(&kept_name), "what was to be kept: {:?}", machine.calls());
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&format!("{kept}-1-1")));
+}
+
+pub fn clean_reports_a_damaged_journal_and_does_the_rest() {
+    let machine = Machine::new(NOWHERE);
+    let (run, state) = (RunId::new(0, 1), machine.place.path("state"));
+    let (id, name) = (format!("{run}-1-1"), format!("gauntlet-{run}-1-1"));
+    let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
+    let cordon = Disturbance::Cordon { node: "node-1".to_owned() };
+    record.journal().expect("a journal").begin(&id, &cordon).expect("it is on record");
+    drop(record);
+    machine.has_cluster(&name);
+    let journal = state.join("runs").join(run.as_str()).join("journal.jsonl");
+    let read = || std::fs::read_to_string(&journal).expect("the journal is there");
+    std::fs::write(&journal, format!("damaged\n{}", read())).expect("it can be written");
+
+    let cleaned = machine.clean();
+    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
+    for expected in ["line 1 of the fault journal", "journal.jsonl", "delete the line"] {
+        assert_eq!(cleaned.stderr.matches(expected).count(), 1, "{expected}: {}", cleaned.stderr);
+    }
+    assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
+    assert!(read().contains("healed"), "{}", read());
+
+    std::fs::write(&journal, read().replace("damaged\n", "")).expect("it can be written");
+    assert_eq!(machine.clean().code, 0);
+    assert!(!journal.exists());
 }
 
 pub fn a_docker_failure_is_reported_only_with_cluster_kind() {

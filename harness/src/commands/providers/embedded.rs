@@ -24,7 +24,9 @@ impl CommandLineProvider for Embedded {
             vec![]
         });
         let mut cleaned = clean_embedded(self).await;
-        let of_kind = kind::clean_recorded(&kind).await;
+        let mut of_kind = kind::clean_recorded(&kind).await;
+        // Both providers read the same run records.
+        of_kind.errors.retain(|error| !cleaned.errors.contains(error));
         cleaned.done.extend(of_kind.done);
         cleaned.errors.extend(of_kind.errors);
         // A run that neither provider knows used another cluster.

@@ -31,7 +31,7 @@ pub async fn adopt(kind: &Kind, yes: bool) -> Result<Vec<String>, Error> {
 }
 
 fn dead(kind: &Kind) -> Result<Vec<String>, Error> {
-    Ok(RunRecord::dead(&kind.state_dir)?.iter().map(|record| record.run().to_owned()).collect())
+    Ok(RunRecord::dead(&kind.state_dir)?.iter().flatten().map(|record| record.run().to_owned()).collect())
 }
 
 fn belongs_to_any(id: &str, runs: &[String]) -> bool {
