@@ -73,12 +73,17 @@ fn of_metadata(role: &str, metadata: &Value) -> Discovered {
         labels(&[("namespace", &metadata["namespace"]), (format!("{role}_name").as_str(), &metadata["name"])]);
     for (field, kind) in [("labels", "label"), ("annotations", "annotation")] {
         for (key, value) in metadata[field].as_object().into_iter().flatten() {
-            let key = key.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+            let key = label_name(key);
             let (name, present) = (format!("{role}_{kind}_{key}"), format!("{role}_{kind}present_{key}"));
             found.extend(labels(&[(name.as_str(), value), (present.as_str(), &json!(true))]));
         }
     }
     found
+}
+
+/// The key of a Kubernetes label or annotation as the name of a Prometheus label.
+pub fn label_name(key: &str) -> String {
+    key.replace(|c: char| !c.is_ascii_alphanumeric(), "_")
 }
 
 /// Adds the prefix to each name, and leaves out absent values.

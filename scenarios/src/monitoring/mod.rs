@@ -3,6 +3,7 @@
 //! - `scrape`: the scenario
 //! - `alerts`: alert checks
 //! - `targets`: translates monitors into scrape targets
+//! - `relabelings`: their rules for Prometheus
 //! - `discovery`: the labels of a target that `relabelings` read
 //! - `kube_state`: the state of objects as metrics
 //! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API
@@ -14,6 +15,7 @@ mod cause;
 mod discovery;
 mod kube_state;
 mod prometheus;
+mod relabelings;
 mod scrape;
 pub(crate) mod targets;
 mod waits;

@@ -5,6 +5,7 @@
 
 use super::alerts::{is_about_targets, words};
 use super::prometheus::{Prometheus, Settings, Side};
+use super::relabelings::{self, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
 use super::{kube_state, waits};
 use crate::workload::guest::Place;
@@ -21,13 +22,14 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::manifests::list;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::ListParams;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -142,8 +144,10 @@ impl Judge<'_> {
         for target in &self.monitoring.targets {
             // On a busy machine scrapes time out occasionally, so one success per target is enough.
             let answered = Mutex::new(BTreeSet::new());
+            let has_targets = AtomicBool::new(false);
             let look = async || {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
+                has_targets.store(!of_monitor(&seen, &target.name).is_empty(), Ordering::Relaxed);
                 let silent = {
                     let mut answered = answered.lock().unwrap_or_else(PoisonError::into_inner);
                     unscraped(&seen, &target.name, &mut answered)
@@ -157,10 +161,10 @@ impl Judge<'_> {
             };
             let what = format!("the targets of {}", target.name);
             let check = self.check(names::TARGET_SCRAPED, &target.name);
-            self.ctx.record(match self.ctx.poll_until(&what, SEEN_WITHIN, look).await {
-                Ok(()) => check.held(Finding::AsExpected),
-                Err(late) => check.broken(late.finding(None)),
-            });
+            let failure = self.ctx.poll_until(&what, SEEN_WITHIN, look).await.err().map(|late| late.finding(None));
+            let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
+            let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
+            self.ctx.record(scraped(&check, failure, has_targets.into_inner(), &left_out));
         }
     }
 
@@ -194,19 +198,45 @@ impl Judge<'_> {
     }
 }
 
+/// The ServiceMonitors and PodMonitors, each with its name.
+fn monitors(objects: &[Value]) -> impl Iterator<Item = (&str, &Value)> {
+    let monitors = objects.iter().filter(|object| object["kind"] == "ServiceMonitor" || object["kind"] == "PodMonitor");
+    monitors.map(|monitor| (monitor["metadata"]["name"].as_str().unwrap_or_default(), monitor))
+}
+
+/// Judges the scrapes of one monitor. If rules were left out, a success is not judged, and neither is the failure of a
+/// target that they might have dropped or redirected.
+fn scraped(check: &Check, failure: Option<Finding>, has_targets: bool, left_out: &[LeftOut]) -> CheckResult {
+    let may_be_caused = has_targets && left_out.iter().any(|rule| rule.changes_scrape);
+    match failure {
+        Some(finding) if !may_be_caused => check.broken(finding),
+        None if left_out.is_empty() => check.held(Finding::AsExpected),
+        _ => {
+            let labels: BTreeSet<String> = left_out.iter().map(|rule| rule.label.clone()).collect();
+            let labels = labels.into_iter().collect();
+            check.not_judged(Finding::not_observed(NotObserved::RelabelingsLeftOut { labels }))
+        }
+    }
+}
+
 /// Whether a series belongs to a metric: a histogram has several.
 fn is_of(series: &str, metric: &str) -> bool {
     series.strip_prefix(metric).is_some_and(|rest| ["", "_bucket", "_sum", "_count", "_total"].contains(&rest))
 }
 
-/// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
-/// itself.
-fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
+/// The active targets of a monitor.
+fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
     let is_of_monitor = |target: &&Value| {
         let pool = target["scrapePool"].as_str().unwrap_or_default();
         pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)
     };
-    let targets: Vec<&Value> = list(seen, "activeTargets").filter(is_of_monitor).collect();
+    list(seen, "activeTargets").filter(is_of_monitor).collect()
+}
+
+/// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
+/// itself.
+fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
+    let targets = of_monitor(seen, monitor);
     if targets.is_empty() {
         return [(monitor.to_owned(), "it selects no pod, or its relabelings drop all".to_owned())].into();
     }
@@ -230,6 +260,7 @@ fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BT
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::Outcome;
     use serde_json::json;
 
     #[test]
@@ -267,5 +298,22 @@ mod tests {
     #[test]
     fn a_histogram_has_several_series() {
         assert!(is_of("jobs_seconds_bucket", "jobs_seconds") && !is_of("jobs_seconds_other", "jobs_seconds"));
+    }
+
+    #[test]
+    fn a_rule_that_is_left_out_excuses_only_the_failures_that_it_may_cause() {
+        let check = Check::new("monitoring.scrape", names::TARGET_SCRAPED, "monitoring");
+        let rule = |changes_scrape: bool| vec![LeftOut { label: "zone".to_owned(), changes_scrape }];
+        for (fails, has_targets, left_out, expected) in [
+            (false, true, vec![], Outcome::Held),
+            (true, true, vec![], Outcome::Broken),
+            (false, true, rule(false), Outcome::NotJudged),
+            (true, true, rule(false), Outcome::Broken),
+            (true, true, rule(true), Outcome::NotJudged),
+            (true, false, rule(true), Outcome::Broken),
+        ] {
+            let result = scraped(&check, fails.then(|| Finding::message("refused")), has_targets, &left_out);
+            assert_eq!(result.outcome, expected, "{fails} {has_targets} {left_out:?}");
+        }
     }
 }

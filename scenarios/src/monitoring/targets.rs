@@ -4,6 +4,7 @@
 //! Prometheus applies the `relabelings` of monitors, so the targets here include those that it will drop.
 
 use super::discovery::{self, Discovered};
+use super::relabelings;
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, list};
@@ -85,32 +86,46 @@ fn target(
     labels: &[(&str, &str)],
     discovered: Discovered,
 ) -> Target {
-    let relabelings: Vec<Value> = list(endpoint, "relabelings").map(relabel_config).collect();
-    let discovered = if relabelings.is_empty() { vec![] } else { discovered };
+    let rules = relabelings::rules(endpoint);
+    let mut labels: BTreeMap<String, String> =
+        labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    labels.extend(copied_labels(monitor, &discovered));
+    if !rules.of_targets.is_empty() {
+        labels.extend(discovered);
+    }
     let text = |field: &str, default: &str| endpoint[field].as_str().unwrap_or(default).to_owned();
     Target {
         monitor: monitor.name().to_owned(),
         address,
         path: text("path", "/metrics"),
         scheme: text("scheme", "http"),
-        labels: labels
-            .iter()
-            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-            .chain(discovered)
-            .collect(),
-        relabelings,
-        metric_relabelings: list(endpoint, "metricRelabelings").map(relabel_config).collect(),
+        labels,
+        relabelings: rules.of_targets,
+        metric_relabelings: rules.of_samples,
     }
 }
 
-/// Converts the operator's `RelabelConfig` to Prometheus's field names.
-fn relabel_config(rule: &Value) -> Value {
-    let field = |(name, value): (&String, &Value)| match name.as_str() {
-        "sourceLabels" => ("source_labels".to_owned(), value.clone()),
-        "targetLabel" => ("target_label".to_owned(), value.clone()),
-        _ => (name.clone(), value.clone()),
+/// The labels that the operator copies from service discovery before the rules of the monitor: `container`, those of
+/// `targetLabels` and `podTargetLabels`, and `job` from `jobLabel`. Later ones replace earlier ones.
+fn copied_labels(monitor: &Manifest, discovered: &[(String, String)]) -> Vec<(String, String)> {
+    let spec = &monitor.object["spec"];
+    let mut sources = vec![("container".to_owned(), "pod_container_name".to_owned())];
+    for (field, role) in [("targetLabels", "service"), ("podTargetLabels", "pod")] {
+        let names = list(spec, field).filter_map(Value::as_str).map(discovery::label_name);
+        // The operator sets these two afterwards.
+        let names = names.filter(|name| !matches!(name.as_str(), "job" | "endpoint"));
+        sources.extend(names.map(|name| (name.clone(), format!("{role}_label_{name}"))));
+    }
+    if let Some(key) = spec["jobLabel"].as_str() {
+        let role = if monitor.kind() == "PodMonitor" { "pod" } else { "service" };
+        sources.push(("job".to_owned(), format!("{role}_label_{}", discovery::label_name(key))));
+    }
+    let copy = |(name, source): (String, String)| {
+        let source = format!("__meta_kubernetes_{source}");
+        let (_, value) = discovered.iter().find(|(label, value)| *label == source && !value.is_empty())?;
+        Some((name, value.clone()))
     };
-    rule.as_object().into_iter().flatten().map(field).collect()
+    sources.into_iter().filter_map(copy).collect()
 }
 
 fn of_service(monitor: &Manifest, service: &Manifest, endpoint: &Value, live: &Live<'_>) -> Vec<Target> {
@@ -314,6 +329,36 @@ mod tests {
             let scrape = &configuration(&found, "rules")["scrape_configs"][0];
             assert_eq!(scrape["relabel_configs"], json!([{"source_labels": [label], "action": "drop"}]), "{kind}");
             assert_eq!(scrape["static_configs"][0]["labels"][label], "web", "{kind}");
+        }
+    }
+
+    #[test]
+    fn targets_have_the_labels_that_the_operator_copies() {
+        let metadata = |labels: Value| json!({"name": "web", "namespace": "shop", "labels": labels});
+        let service = json!({"kind": "Service", "metadata": metadata(json!({"a.io/team": "red", "app": "front"}))});
+        let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let pod = json!({"metadata": metadata(json!({"app": "back", "job": "other"})),
+            "spec": {"containers": containers}, "status": {"podIP": "a"}});
+        let slice = json!({"metadata": metadata(json!({"kubernetes.io/service-name": "web"})), "addressType": "IPv4",
+            "ports": [{"name": "metrics", "port": 80}], "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}]});
+        let slices: [EndpointSlice; 1] = [from_value(slice).unwrap()];
+        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        for (kind, mut spec, label, expected) in [
+            ("ServiceMonitor", json!({}), "container", "exporter"),
+            ("ServiceMonitor", json!({"targetLabels": ["a.io/team"]}), "a_io_team", "red"),
+            ("ServiceMonitor", json!({"targetLabels": ["app"], "podTargetLabels": ["app"]}), "app", "back"),
+            ("ServiceMonitor", json!({"jobLabel": "app"}), "job", "front"),
+            ("ServiceMonitor", json!({"jobLabel": "absent", "podTargetLabels": ["job"]}), "job", "web"),
+            ("PodMonitor", json!({}), "container", "exporter"),
+            ("PodMonitor", json!({"podTargetLabels": ["app"]}), "app", "back"),
+            ("PodMonitor", json!({"jobLabel": "app"}), "job", "back"),
+        ] {
+            let field = if kind == "PodMonitor" { "podMetricsEndpoints" } else { "endpoints" };
+            spec[field] = json!([{"port": "metrics"}]);
+            spec["selector"] = json!({});
+            let monitor = json!({"kind": kind, "metadata": metadata(json!({})), "spec": spec});
+            let found = targets(&[monitor, service.clone()], &Live { slices: &slices, pods: &pods });
+            assert_eq!(found[0].labels[label], expected, "{kind} {spec}");
         }
     }
 

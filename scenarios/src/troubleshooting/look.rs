@@ -126,6 +126,7 @@ impl<'a> Look<'a> {
         let api: Api<Service> = Api::namespaced(self.ctx.access().client.clone(), namespace);
         let live = api.get(name).await.map_err(|error| read_error(name, &error))?;
         let mut objects: Vec<Value> = self.ctx.deployed_objects().to_vec();
+        objects.retain(|object| object["kind"] != "PodMonitor");
         let is_it = |object: &&mut Value| {
             let metadata = &object["metadata"];
             object["kind"] == "Service" && metadata["name"] == name && metadata["namespace"] == namespace
@@ -134,9 +135,8 @@ impl<'a> Look<'a> {
             service["metadata"]["labels"] = json!(live.metadata.labels);
         }
         let (slices, snapshot) = (self.slices(namespace, name).await?, self.ctx.view().snapshot());
-        let targets = targets(&objects, &Live { slices: &slices, pods: &snapshot.pods });
-        let is_of_service = |label: Option<&String>| label.is_some_and(|service| service == name);
-        let count = targets.iter().filter(|target| is_of_service(target.labels.get("service"))).count();
+        // The slices are those of this Service alone.
+        let count = targets(&objects, &Live { slices: &slices, pods: &snapshot.pods }).len();
         Ok(Seen { shows: count == 0, state: format!("monitors lead to {count} pods through {name}") })
     }
 

@@ -72,6 +72,8 @@ pub enum NotObserved {
     NoSeries { alert: String },
     /// Only stand-ins run, and they do not export the metrics of the programs that they replace.
     MetricOfStandIn { metric: String },
+    /// Relabelings of a monitor were left out, since they read these labels, whose values are unknown.
+    RelabelingsLeftOut { labels: Vec<String> },
     /// There is no claim to test with.
     NoClaim,
     /// The cluster has one node, and the check needs two.
