@@ -125,10 +125,13 @@ impl<'a> Prometheus<'a> {
         let prometheus = Self { ctx, guest: Guest::start(ctx, place, settings.files(), containers, never).await? };
         match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
-            Err(error) => match prometheus.rule_error().await {
-                Some(rule_error) => {
+            Err(error) => match prometheus.logged_error().await {
+                Some(LoggedError::Rules(rule_error)) => {
                     prometheus.remove().await?;
                     Ok(Err(rule_error))
+                }
+                Some(LoggedError::Configuration(message)) => {
+                    Err(Error::harness(format!("Prometheus rejects the configuration for the monitors: {message}")))
                 }
                 None => Err(error),
             },
@@ -154,11 +157,8 @@ impl<'a> Prometheus<'a> {
         answered.map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// The first error that Prometheus logged about its rules.
-    async fn rule_error(&self) -> Option<String> {
-        let log = self.guest.log(Side::Live.name()).await?;
-        let line = log.lines().find(|line| line.contains("level=error") && line.contains("err="))?;
-        Some(line.split_once("err=")?.1.trim_matches('"').to_owned())
+    async fn logged_error(&self) -> Option<LoggedError> {
+        first_error(&self.guest.log(Side::Live.name()).await?)
     }
 
     /// The `data` field of a Prometheus API response.
@@ -191,6 +191,21 @@ impl<'a> Prometheus<'a> {
     }
 }
 
+/// What Prometheus refused to load, with its message.
+#[derive(Debug, PartialEq, Eq)]
+enum LoggedError {
+    Configuration(String),
+    Rules(String),
+}
+
+fn first_error(log: &str) -> Option<LoggedError> {
+    let line = log.lines().find(|line| line.contains("level=error") && line.contains("err="))?;
+    let (before, message) = line.split_once("err=")?;
+    let message = message.trim_matches('"').to_owned();
+    let is_of_configuration = before.contains("Error loading config");
+    Some(if is_of_configuration { LoggedError::Configuration(message) } else { LoggedError::Rules(message) })
+}
+
 fn container(side: Side) -> Value {
     let mut container = agent_pod::container(side.name(), IMAGE);
     container["command"] = json!([
@@ -200,4 +215,20 @@ fn container(side: Side) -> Value {
         format!("--web.listen-address=0.0.0.0:{}", side.port()),
     ]);
     container
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invalid_configuration_is_not_blamed_on_the_rules() {
+        for (level, message, expected) in [
+            ("error", "Error loading config (--config.file=a)", Some(LoggedError::Configuration("why".to_owned()))),
+            ("error", "loading groups failed", Some(LoggedError::Rules("why".to_owned()))),
+            ("warn", "loading groups failed", None),
+        ] {
+            assert_eq!(first_error(&format!("level={level} msg={message:?} err=\"why\"")), expected, "{message}");
+        }
+    }
 }

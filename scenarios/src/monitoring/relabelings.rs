@@ -1,8 +1,11 @@
-//! The `relabelings` and `metricRelabelings` of monitors, as rules for Prometheus. Pure.
+//! The `relabelings` and `metricRelabelings` of monitors, as rules for Prometheus, and why the operator rejects
+//! invalid ones. Pure.
 
 use gauntlet_core::manifests::list;
+use regex::{Captures, Regex};
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 /// Prefixes of the labels of service discovery that `discovery` does not model.
 const NOT_MODELLED: [&str; 3] =
@@ -10,6 +13,19 @@ const NOT_MODELLED: [&str; 3] =
 
 /// Labels that the operator sets for every monitor.
 const STANDARD: [&str; 6] = ["job", "namespace", "service", "pod", "container", "endpoint"];
+
+/// The parts of a pattern that Go and the `regex` crate may read differently: quoted text, escapes, character classes and
+/// opening braces.
+static DIALECT: LazyLock<Regex> = LazyLock::new(|| {
+    let parts = [
+        r"\\Q.*?(?:\\E|$)",
+        r"\\[pPx]\{[^}]*\}",
+        r"\\.",
+        r"\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]",
+        r"\{(?:\d+(?:,\d*)?\})?",
+    ];
+    Regex::new(&parts.join("|")).expect("a valid pattern")
+});
 
 /// The rules of one endpoint of a monitor.
 #[derive(Debug, Default)]
@@ -102,14 +118,80 @@ fn changes_scrape(rule: &Value) -> bool {
     is_filter(rule) || output(rule).is_some_and(is_of_url)
 }
 
-/// Converts the operator's `RelabelConfig` to Prometheus's field names.
+/// Converts the operator's `RelabelConfig` to Prometheus's field names. Empty fields are omitted, so that their defaults
+/// apply; only `separator` and `replacement` may be empty.
 fn relabel_config(rule: &Value) -> Value {
+    let is_set = |(name, value): &(&String, &Value)| match value {
+        Value::Null => false,
+        Value::String(text) => !text.is_empty() || matches!(name.as_str(), "separator" | "replacement"),
+        Value::Array(labels) => !labels.is_empty(),
+        _ => true,
+    };
     let field = |(name, value): (&String, &Value)| match name.as_str() {
         "sourceLabels" => ("source_labels".to_owned(), value.clone()),
         "targetLabel" => ("target_label".to_owned(), value.clone()),
         _ => (name.clone(), value.clone()),
     };
-    rule.as_object().into_iter().flatten().map(field).collect()
+    rule.as_object().into_iter().flatten().filter(is_set).map(field).collect()
+}
+
+/// Why the operator rejects a monitor: its first invalid rule. None of its endpoints is scraped then.
+pub fn rejection(monitor: &Value) -> Option<String> {
+    endpoints(monitor).enumerate().find_map(|(number, endpoint)| {
+        ["relabelings", "metricRelabelings"].into_iter().find_map(|field| {
+            let (index, why) =
+                list(endpoint, field).enumerate().find_map(|(index, rule)| Some((index, invalid(rule)?)))?;
+            Some(format!("the Prometheus Operator rejects the monitor: endpoint {number}, {field}[{index}]: {why}"))
+        })
+    })
+}
+
+/// Why a rule is invalid for Prometheus 2.
+fn invalid(rule: &Value) -> Option<String> {
+    if let Some(why) = text(rule, "regex").and_then(invalid_regex) {
+        return Some(why);
+    }
+    let (action, target) = (action(rule), text(rule, "targetLabel"));
+    let differs = |field: &str, default: &str| rule[field].as_str().is_some_and(|value| value != default);
+    let has_modulus = rule["modulus"].as_u64().is_some_and(|modulus| modulus > 0);
+    let has_options = has_modulus || differs("separator", ";") || differs("replacement", "$1");
+    let has_labels = target.is_some() || list(rule, "sourceLabels").next().is_some();
+    let has_regex = text(rule, "regex").is_some_and(|regex| regex != "(.*)");
+    let is_template = |name: &str| name.contains('$') || is_label_name(name);
+    let why = match action.as_str() {
+        "replace" if !target.is_some_and(is_template) => "needs a valid `targetLabel`",
+        "hashmod" | "lowercase" | "uppercase" | "keepequal" | "dropequal" if !target.is_some_and(is_label_name) => {
+            "needs a valid `targetLabel`"
+        }
+        "hashmod" if !has_modulus => "needs a `modulus`",
+        "lowercase" | "uppercase" if differs("replacement", "$1") => "takes no `replacement`",
+        "keepequal" | "dropequal" if has_options || has_regex => "takes only `sourceLabels` and `targetLabel`",
+        "labeldrop" | "labelkeep" if has_options || has_labels => "takes only `regex`",
+        "labelmap" if !rule["replacement"].as_str().is_none_or(is_template) => "needs a valid `replacement`",
+        "replace" | "keep" | "drop" | "keepequal" | "dropequal" | "hashmod" | "lowercase" | "uppercase"
+        | "labelmap" | "labeldrop" | "labelkeep" => return None,
+        _ => "does not exist",
+    };
+    Some(format!("the action `{action}` {why}"))
+}
+
+fn is_label_name(name: &str) -> bool {
+    name.starts_with(|c: char| !c.is_ascii_digit()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+/// Why Go does not compile a pattern. Parts that only Go may accept are replaced by a literal, and so are not checked.
+fn invalid_regex(pattern: &str) -> Option<String> {
+    let common = DIALECT.replace_all(pattern, |found: &Captures<'_>| {
+        let part = &found[0];
+        let is_common = match part.strip_prefix('[') {
+            Some(class) => !class.contains(['[', '\\']) && !class.contains("--"),
+            None => part != "{" && !["\\Q", "\\p{", "\\P{", "\\0"].iter().any(|start| part.starts_with(start)),
+        };
+        if is_common { part.to_owned() } else { "x".to_owned() }
+    });
+    let Err(regex::Error::Syntax(message)) = Regex::new(&format!("^(?:{common})$")) else { return None };
+    let why = message.lines().last().unwrap_or_default().trim_start_matches("error: ");
+    Some(format!("the regex `{pattern}` is invalid: {why}"))
 }
 
 #[cfg(test)]
@@ -137,5 +219,43 @@ mod tests {
         }
         let found = rules(&json!({"relabelings": [copy("node")], "metricRelabelings": [keep("node"), keep("le")]}));
         assert_eq!((found.of_samples.len(), found.left_out.len()), (1, 2));
+    }
+
+    #[test]
+    fn empty_fields_are_omitted_except_replacement_and_separator() {
+        let rule = json!({"regex": "", "action": "", "sourceLabels": [], "targetLabel": "a", "replacement": ""});
+        assert_eq!(relabel_config(&rule), json!({"target_label": "a", "replacement": ""}));
+    }
+
+    #[test]
+    fn an_invalid_rule_is_named_with_the_reason() {
+        for (rule, expected) in [
+            (json!({"targetLabel": "${1}_a", "regex": ""}), None),
+            (json!({"action": "LabelDrop", "regex": "a", "replacement": "$1"}), None),
+            (json!({"action": "drop", "regex": "(a"}), Some("the regex `(a` is invalid")),
+            (json!({"sourceLabels": ["a"]}), Some("the action `replace` needs a valid `targetLabel`")),
+            (json!({"targetLabel": "a-b"}), Some("the action `replace` needs a valid `targetLabel`")),
+            (json!({"action": "hashmod", "targetLabel": "a"}), Some("the action `hashmod` needs a `modulus`")),
+            (json!({"action": "labeldrop", "sourceLabels": ["a"]}), Some("the action `labeldrop` takes only `regex`")),
+            (json!({"action": "remove"}), Some("the action `remove` does not exist")),
+        ] {
+            for field in ["relabelings", "metricRelabelings"] {
+                let found = rejection(&json!({"spec": {"endpoints": [{}, {field: [rule]}]}}));
+                assert_eq!(found.is_some(), expected.is_some(), "{rule}: {found:?}");
+                if let Some((found, why)) = found.zip(expected) {
+                    assert!(found.contains(&format!("endpoint 1, {field}[0]: {why}")), "{found}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn patterns_are_valid_as_in_go() {
+        for valid in ["go_.*", r"([^:]+)(?::\d+)?;(\d{2,5})", r"[\w-.]+", "/users/{id}", r"\Q(\E", "[[]", r"\{a"] {
+            assert_eq!(invalid_regex(valid), None, "{valid}");
+        }
+        for invalid in ["*", "(a", "[a", "[z-a]", "(?!go_).*", r"(a)\1", "a{3,2}"] {
+            assert!(invalid_regex(invalid).is_some(), "{invalid}");
+        }
     }
 }

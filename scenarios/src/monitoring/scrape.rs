@@ -65,6 +65,10 @@ impl Scenario for MonitoringScrape {
         let settings = settings(ctx, monitoring, &rules).await?;
         let place = place(deployment, monitoring);
         let judge = Judge { ctx, monitoring };
+        let rejected = rejected(ctx.deployed_objects());
+        for (monitor, why) in &rejected {
+            ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(Finding::message(why)));
+        }
         let prometheus = match Prometheus::start(ctx, place, &settings).await? {
             Ok(prometheus) => prometheus,
             Err(rule_error) => {
@@ -78,7 +82,7 @@ impl Scenario for MonitoringScrape {
         let fleet =
             if monitoring.metrics.is_empty() { None } else { Some(start_load(ctx, Load::every_ms(50)).await?.1) };
         ctx.phase(Phase::Observe);
-        judge.targets(&prometheus).await;
+        judge.targets(&prometheus, &rejected).await;
         judge.metrics(&prometheus).await;
         judge.silent_alerts(&prometheus).await?;
         judge.firing_alerts(&prometheus).await;
@@ -140,8 +144,11 @@ impl Judge<'_> {
         self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::workload(subject))
     }
 
-    async fn targets(&self, prometheus: &Prometheus<'_>) {
+    async fn targets(&self, prometheus: &Prometheus<'_>, rejected: &BTreeMap<String, String>) {
         for target in &self.monitoring.targets {
+            if rejected.contains_key(&target.name) {
+                continue;
+            }
             // On a busy machine scrapes time out occasionally, so one success per target is enough.
             let answered = Mutex::new(BTreeSet::new());
             let has_targets = AtomicBool::new(false);
@@ -202,6 +209,11 @@ impl Judge<'_> {
 fn monitors(objects: &[Value]) -> impl Iterator<Item = (&str, &Value)> {
     let monitors = objects.iter().filter(|object| object["kind"] == "ServiceMonitor" || object["kind"] == "PodMonitor");
     monitors.map(|monitor| (monitor["metadata"]["name"].as_str().unwrap_or_default(), monitor))
+}
+
+/// The names of the monitors that the operator rejects, each with the reason.
+fn rejected(objects: &[Value]) -> BTreeMap<String, String> {
+    monitors(objects).filter_map(|(name, monitor)| Some((name.to_owned(), relabelings::rejection(monitor)?))).collect()
 }
 
 /// Judges the scrapes of one monitor. If rules were left out, a success is not judged, and neither is the failure of a

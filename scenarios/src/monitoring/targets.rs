@@ -40,11 +40,12 @@ pub struct Live<'a> {
     pub pods: &'a [Arc<Pod>],
 }
 
-/// The targets selected by the monitors among these objects.
+/// The targets selected by the monitors among these objects. A monitor that the operator rejects has none.
 pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
     let manifests = Manifest::rendered(objects);
     let of_kind = |kind: &'static str| manifests.iter().filter(move |manifest| manifest.kind() == kind);
-    let by_services = of_kind("ServiceMonitor").flat_map(|monitor| {
+    let is_accepted = |monitor: &&Manifest| relabelings::rejection(&monitor.object).is_none();
+    let by_services = of_kind("ServiceMonitor").filter(is_accepted).flat_map(|monitor| {
         let selected = of_kind("Service")
             .filter(move |service| is_selected(monitor, service.namespace(), &labels(&service.object)));
         let endpoints: Vec<&Value> = list(&monitor.object["spec"], "endpoints").collect();
@@ -52,7 +53,7 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
             endpoints.clone().into_iter().flat_map(move |endpoint| of_service(monitor, service, endpoint, live))
         })
     });
-    let by_pods = of_kind("PodMonitor").flat_map(|monitor| {
+    let by_pods = of_kind("PodMonitor").filter(is_accepted).flat_map(|monitor| {
         let is_selected = |pod: &&Arc<Pod>| {
             let labels = pod.labels().iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
             is_selected(monitor, &pod.namespace().unwrap_or_default(), &labels)
@@ -360,6 +361,22 @@ mod tests {
             let found = targets(&[monitor, service.clone()], &Live { slices: &slices, pods: &pods });
             assert_eq!(found[0].labels[label], expected, "{kind} {spec}");
         }
+    }
+
+    #[test]
+    fn only_the_monitor_with_an_invalid_rule_has_no_targets() {
+        let monitor = |name: &str, regex: &str| {
+            let endpoint = json!({"port": "metrics", "metricRelabelings": [{"action": "drop", "regex": regex}]});
+            let spec = json!({"selector": {}, "podMetricsEndpoints": [{"port": "metrics"}, endpoint]});
+            json!({"kind": "PodMonitor", "metadata": {"name": name, "namespace": "shop"}, "spec": spec})
+        };
+        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let pod =
+            json!({"metadata": {"namespace": "shop"}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        let found = targets(&[monitor("invalid", "("), monitor("valid", "a")], &Live { slices: &[], pods: &pods });
+        let monitors: Vec<&str> = found.iter().map(|target| target.monitor.as_str()).collect();
+        assert_eq!(monitors, ["valid", "valid"]);
     }
 
     #[test]
