@@ -114,7 +114,7 @@ impl Scenario for IngressRoutes {
 }
 
 fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str) -> Check {
-    let promised = ctx.deployment().ingresses().find(|promised| promised.name.value == ingress.1);
+    let promised = settings::entries(ctx, ingress).first().copied();
     let promise = promised.and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_ROUTES.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
@@ -159,9 +159,10 @@ fn reason(status: u16) -> String {
 
 /// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
 async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
-    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress.1);
+    let promised = settings::entries(ctx, ingress).into_iter();
     let mut is_tried = false;
-    let paths = promised.flat_map(|ingress| &ingress.routes).filter(|route| route.websocket).map(|route| &route.path);
+    let paths: Vec<&String> =
+        promised.flat_map(|ingress| &ingress.routes).filter(|route| route.websocket).map(|route| &route.path).collect();
     for path in paths {
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         is_tried = true;

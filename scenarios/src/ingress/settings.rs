@@ -6,7 +6,7 @@ use super::cors;
 use super::promises::Promises;
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
-use super::table::{ANNOTATIONS, Annotations, Owner, Route, subject};
+use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
@@ -21,8 +21,13 @@ use std::time::Duration;
 /// Earlier requests count against the rate limit for a while.
 const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
 
+/// The entries of the contract for an Ingress.
+pub fn entries<'a>(ctx: &'a ScenarioContext, ingress: Owner<'_>) -> Vec<&'a Ingress> {
+    ctx.deployment().ingresses().filter(|entry| is_about(entry, ctx.deployed_objects(), ingress)).collect()
+}
+
 pub fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str, is_promised: impl Fn(&Ingress) -> bool) -> Check {
-    let mut promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == ingress.1);
+    let mut promised = entries(ctx, ingress).into_iter();
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
@@ -44,7 +49,7 @@ pub async fn annotations(
 ) {
     let Some(first) = routes.first() else { return };
     let (_, name) = ingress;
-    let promised = ctx.deployment().ingresses().filter(|promised| promised.name.value == name);
+    let promised = entries(ctx, ingress).into_iter();
     let wanted = wanted(&first.annotations, promised.flat_map(|promised| &promised.annotations));
     Promises { ctx, proxy, ingress, routes, wanted: &wanted }.judge(no_silence).await;
     let preflights = cors::preflights(&wanted);
@@ -184,7 +189,8 @@ fn by_ingress(judged: Vec<(&Host, Vec<IngressMistake>)>) -> BTreeMap<Owner<'_>, 
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
 fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
-    let mut promised = deployment.ingresses().filter(|it| it.name.value == host.ingress && it.tls.is_some());
+    let mut promised =
+        entries(ctx, (host.namespace.as_str(), host.ingress.as_str())).into_iter().filter(|it| it.tls.is_some());
     if !host.is_named {
         return promised.any(|it| it.host.as_deref() == Some(host.name.as_str()));
     }

@@ -1,6 +1,7 @@
 //! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
 
 use gauntlet_core::Subject;
+use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::lint::{self, MistakeKind};
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
@@ -69,6 +70,20 @@ pub fn routes(objects: &[Value]) -> Vec<Route> {
 pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> Subject {
     let same_name = objects.iter().filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
     if same_name.count() > 1 { Subject::workload(format!("{namespace}/{name}")) } else { Subject::workload(name) }
+}
+
+/// Whether an entry of the contract is about this Ingress. Among several Ingresses of its name, the entry's host selects
+/// those with a rule for it. If it selects none, the entry is about all, so that its promises are still judged.
+pub fn is_about(entry: &Ingress, objects: &[Value], (namespace, name): Owner<'_>) -> bool {
+    if entry.name.value != name {
+        return false;
+    }
+    let Some(host) = &entry.host else { return true };
+    let is_for_host = |rule: &Value| rule["host"].as_str().is_some_and(|found| found.eq_ignore_ascii_case(host));
+    let same_name = objects.iter().filter(|object| object["kind"] == "Ingress" && object["metadata"]["name"] == name);
+    let selected: Vec<Value> =
+        same_name.filter(|object| list(&object["spec"], "rules").any(is_for_host)).cloned().collect();
+    selected.is_empty() || Manifest::rendered(&selected).iter().any(|ingress| ingress.namespace() == namespace)
 }
 
 fn of_ingress(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
@@ -213,6 +228,30 @@ pub(super) mod tests {
         ] {
             let objects = [object("Ingress", "a", "shop"), other];
             assert_eq!(subject(&objects, "Ingress", ("a", "shop")), Subject::workload(expected));
+        }
+    }
+
+    #[test]
+    fn the_host_of_an_entry_selects_among_ingresses_of_one_name() {
+        let ingress = |namespace: &str| {
+            let rule = json!({"host": format!("{namespace}.example")});
+            json!({"kind": "Ingress", "metadata": {"name": "shop", "namespace": namespace}, "spec": {"rules": [rule]}})
+        };
+        let objects = [ingress("a"), ingress("b")];
+        for (fields, expected) in [
+            ("name: shop, host: a.example", [true, false]),
+            ("name: shop, host: B.example", [false, true]),
+            ("name: shop, host: c.example", [true, true]),
+            ("name: shop", [true, true]),
+            ("name: blog, host: a.example", [false, false]),
+        ] {
+            let entry: Ingress =
+                gauntlet_core::yaml::parse("system.yaml", &format!("{{{fields}, routes: []}}")).unwrap();
+            assert_eq!(
+                ["a", "b"].map(|namespace| is_about(&entry, &objects, (namespace, "shop"))),
+                expected,
+                "{fields}"
+            );
         }
     }
 }
