@@ -1,8 +1,7 @@
 //! Findings: what checks observed, as data that reports turn into sentences. These parts are still text:
 //!
 //! - Quoted output of an API, a store or a program.
-//! - Errors, also Gauntlet's own. An expired wait for a watched object is one, and so is the wait for a file on a shared
-//!   volume: they are [`Finding::Message`].
+//! - Errors, also Gauntlet's own, and why a step of a restore failed: [`Finding::RestoreFailed`].
 //! - The last observed state of a wait, in Gauntlet's words: every `last_seen`, [`StartupCause::NotReady`] and
 //!   [`NotObserved::SymptomBefore`].
 //! - Names and values of compared properties: [`Finding::Value`] and [`Finding::Conformance`]. Some are English phrases,
@@ -47,7 +46,7 @@ pub enum Finding {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         limit_us: Option<u64>,
     },
-    /// The condition was not met before the timeout.
+    /// The condition was not met before the timeout. On an overloaded host, such a result may be unknown.
     TimedOut {
         after_us: u64,
         /// The limit, if the wait was longer than it.
@@ -493,6 +492,10 @@ pub enum VolumeState {
     DataLost { written: String, read: Option<String> },
     /// A pod that may not mount the volume is admitted, by this policy or because the policy does not exist.
     Open { policy: String, policy_exists: bool },
+    /// A pod with the volume did not run on a node on which a pod without it did.
+    PodNotRunning { pod: String, after_us: u64, last_seen: String },
+    /// One pod did not read what a pod on another node had written.
+    NotShared { reader: String, writer: String, after_us: u64, last_seen: String },
 }
 
 /// How an alert deviates from its promise. Times are in microseconds.

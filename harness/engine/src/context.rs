@@ -226,6 +226,14 @@ impl ScenarioContext {
     /// # Errors
     /// The conditions still unmet at the deadline, or a Job that has failed permanently.
     pub async fn steady_state(&self, deadline: Duration) -> Result<(), Error> {
+        self.wait_for_steady_state(deadline).await.map_err(|late| Error::harness(late.to_string()))?
+    }
+
+    /// Like [`Self::steady_state`], for callers that record the timeout as a result. The inner error names a failed Job.
+    ///
+    /// # Errors
+    /// The deadline passed.
+    pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
         let workloads = self.lasting_workloads();
         let condition = |snapshot: &Snapshot| match ready::unmet_conditions(&workloads, snapshot, ready::now()) {
             lacking if lacking.is_empty() => Ok(None),
@@ -234,10 +242,10 @@ impl ScenarioContext {
                 None => Err(lacking.join("; ")),
             },
         };
-        match self.view().until("the steady state", deadline, self.progress(), condition).await? {
+        Ok(match self.view().wait_for("the steady state", deadline, self.progress(), condition).await? {
             None => Ok(()),
             Some(job) => Err(Error::harness(format!("there will be no steady state: the job {job} has failed"))),
-        }
+        })
     }
 
     /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault

@@ -7,6 +7,7 @@ use super::target::{Target, has_autoscaler, merged, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
+use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -152,14 +153,18 @@ impl Case {
         ctx.record(match judged {
             Ok(_) if is_needed => self.check.unknown(Finding::not_observed(NotObserved::PodsStillNeeded)),
             Ok(seen) => self.result(seen),
-            Err(late) => self.check.unknown(Finding::message(late.message)),
+            Err(late) => self.check.unknown(late.finding(None)),
         });
         let after_us = |(_, removed): (_, Duration)| micros(removed);
         Ok(first_removal(&history.steps()).map(after_us).map(|after| ended_us.saturating_add(after)))
     }
 
     /// Waits until the scale-down in `history` can be judged.
-    async fn await_removal(&self, ctx: &ScenarioContext, history: &ReplicaHistory) -> Result<ScaledDown, Error> {
+    async fn await_removal(
+        &self,
+        ctx: &ScenarioContext,
+        history: &ReplicaHistory,
+    ) -> Result<ScaledDown, TimedOut<String>> {
         let least = self.target.least;
         let judge = |snapshot: &Snapshot| {
             let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
@@ -167,7 +172,7 @@ impl Case {
             judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {least}"))
         };
         let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
-        ctx.view().until(&what, LONGEST, ctx.progress(), judge).await
+        ctx.view().wait_for(&what, LONGEST, ctx.progress(), judge).await
     }
 
     fn result(&self, seen: ScaledDown) -> CheckResult {

@@ -10,6 +10,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::policy::{Budget, Disruption};
 use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::duration::micros;
 use gauntlet_core::timeline::Action;
 use gauntlet_core::{Error, Subject};
 use gauntlet_engine::ScenarioContext;
@@ -76,14 +77,18 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
             None => all_ready(workload, replicas, snapshot),
         }
     };
-    let returned = ctx.view().until(&what, READY_AGAIN_WITHIN, ctx.progress(), back).await;
+    let returned = ctx.view().wait_for(&what, READY_AGAIN_WITHIN, ctx.progress(), back).await;
     Ok(Evictions {
         check: ctx.check("evictions", promise.as_str()).about(Subject::workload(&workload.name.value)),
         replicas: there,
         limit,
         requested,
         other_pods: others.iter().map(|pod| pod.name_any()).collect(),
-        not_back: returned.err().map(|late| Late { at_us: now_us(), message: late.message }),
+        not_back: returned.err().map(|late| Late::TimedOut {
+            at_us: now_us(),
+            after_us: micros(late.after),
+            last_seen: late.last_seen,
+        }),
     })
 }
 

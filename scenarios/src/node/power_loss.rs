@@ -163,7 +163,7 @@ async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(),
     let node = store.nodes.first().ok_or_else(|| Error::harness("no member of the store has a node"))?;
     own.claim(UNSYNCED, &like, None).await?;
     own.unsynced(UNSYNCED, UNSYNCED, node).await?;
-    own.runs(UNSYNCED).await.map_err(Error::harness)
+    own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
 }
 
 /// A power cut, as measured on a disk.

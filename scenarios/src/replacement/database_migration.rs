@@ -77,10 +77,10 @@ impl Scenario for ReleaseMigration {
 async fn check_completed(ctx: &ScenarioContext, workload: &str, migration: &DatabaseMigration, within: Duration) {
     let check = ctx.check(names::MIGRATION_COMPLETES, expectation::REPLACES.id).about(Subject::workload(workload));
     let end = |snapshot: &Snapshot| migration.end(snapshot);
-    let ended = ctx.view().until("another run to complete the migration", within, ctx.progress(), end).await;
+    let ended = ctx.view().wait_for("another run to complete the migration", within, ctx.progress(), end).await;
     ctx.record(match ended {
         Ok(End::Complete) => check.held(Finding::AsExpected),
         Ok(End::GivenUp(why)) => check.broken(Finding::message(why)),
-        Err(late) => check.broken(Finding::message(late.message)),
+        Err(late) => check.broken(late.finding(None)),
     });
 }

@@ -162,10 +162,14 @@ async fn produce<F: Fault>(
         .await)
     };
     let Some(observed) = ctx.with_faults(faults, control, observe).await? else { return Ok(true) };
-    if let Err(error) = ctx.steady_state(ctx.deployment().contract.steady_state.within.0).await {
+    let recovered = match ctx.wait_for_steady_state(ctx.deployment().contract.steady_state.within.0).await {
+        Ok(steady) => steady.map_err(|error| Finding::message(error.message)),
+        Err(late) => Err(late.finding(None)),
+    };
+    if let Err(finding) = recovered {
         for look in looks {
             let check = check(ctx, names::SYMPTOM_GOES, look.symptom);
-            ctx.record(check.broken(Finding::message(&error.message)));
+            ctx.record(check.broken(finding.clone()));
         }
         return Ok(false);
     }

@@ -2,6 +2,7 @@
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, volumes};
 use gauntlet_core::Error;
@@ -79,15 +80,14 @@ impl<'a> OwnVolumes<'a> {
     }
 
     /// Waits until a pod runs. The error says why it does not.
-    pub async fn runs(&self, pod: &str) -> Result<(), String> {
+    pub async fn runs(&self, pod: &str) -> Result<(), TimedOut<String>> {
         let is_running = |snapshot: &Snapshot| match self.find(snapshot, pod) {
             Some(pod) if ready::is_ready(&pod) => Ok(()),
             Some(pod) => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
             None => Err("it does not exist".to_owned()),
         };
         let what = format!("{pod} to run");
-        let waited = self.ctx.view().until(&what, RUNS_WITHIN, self.ctx.progress(), is_running).await;
-        waited.map_err(|error| error.message)
+        self.ctx.view().wait_for(&what, RUNS_WITHIN, self.ctx.progress(), is_running).await
     }
 
     fn find(&self, snapshot: &Snapshot, name: &str) -> Option<Arc<Pod>> {

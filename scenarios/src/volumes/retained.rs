@@ -40,12 +40,12 @@ pub async fn judge(
         own.claim(&claim, like, None).await?;
         own.pod(&claim, Some(&claim), None).await?;
         let started = own.runs(&claim).await;
-        if let Err(why) = started {
+        if let Err(late) = started {
             // The claim may be bound anyway.
             if let Ok(volume) = own.volume_of(&claim).await {
                 reclaim(own, &claim, &volume).await?;
             }
-            return Ok(check.unknown(Finding::message(why)));
+            return Ok(check.unknown(late.finding(None)));
         }
         let volume = own.volume_of(&claim).await?;
         let outlived = outlive(own, check, like, &claim, &volume).await;
@@ -91,8 +91,8 @@ async fn outlive(
     let reference = json!({"namespace": own.namespace, "name": successor, "uid": null, "resourceVersion": null});
     own.change_volume(volume, &json!({"spec": {"claimRef": reference}})).await?;
     own.pod(&successor, Some(&successor), None).await?;
-    if let Err(why) = own.runs(&successor).await {
-        return Ok(Some(check.unknown(Finding::message(why))));
+    if let Err(late) = own.runs(&successor).await {
+        return Ok(Some(check.unknown(late.finding(None))));
     }
     Ok(match own.read(&successor, NOTE).await? {
         Some(text) if text == claim => None,

@@ -2,7 +2,8 @@
 
 use super::own::OwnVolumes;
 use super::{difference, differing, one_of_each_class};
-use gauntlet_core::finding::{NotObserved, PropertyDifference};
+use gauntlet_core::duration::micros;
+use gauntlet_core::finding::{NotObserved, PropertyDifference, VolumeState};
 use gauntlet_core::{Check, CheckResult, Error, Finding};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
@@ -16,10 +17,10 @@ const SEEN_WITHIN: Duration = Duration::from_secs(60);
 /// The result of testing one storage class.
 enum Tried {
     Shared,
-    /// The volume is not shared, with the reason.
-    NotShared(String),
+    /// The volume is not shared. An overloaded host is no excuse: pods without the volume ran, and writes had returned.
+    NotShared(VolumeState),
     /// The test could not run, with the reason.
-    Untried(String),
+    Untried(Finding),
 }
 
 /// `number` keeps the names of this promise's test objects unique.
@@ -39,8 +40,8 @@ pub async fn judge(
     for (class, like) in one_of_each_class(claims).into_iter().enumerate() {
         match share(own, like, &format!("shared-{number}-{class}"), [first, second]).await? {
             Tried::Shared => {}
-            Tried::NotShared(why) => return Ok(check.broken(Finding::message(why))),
-            Tried::Untried(why) => return Ok(check.unknown(Finding::message(why))),
+            Tried::NotShared(state) => return Ok(check.broken(Finding::Volume { state })),
+            Tried::Untried(why) => return Ok(check.unknown(why)),
         }
     }
     Ok(check.held(Finding::AsExpected))
@@ -68,8 +69,8 @@ async fn share(
         own.pod(pod, None, Some(node)).await?;
     }
     for pod in &alone {
-        if let Err(why) = own.runs(pod).await {
-            return Ok(Tried::Untried(why));
+        if let Err(late) = own.runs(pod).await {
+            return Ok(Tried::Untried(late.finding(None)));
         }
     }
     own.claim(claim, like, None).await?;
@@ -77,8 +78,9 @@ async fn share(
     // Sequentially, so that a single-node volume binds to the first pod's node.
     for (pod, node) in pods.iter().zip(nodes) {
         own.pod(pod, Some(claim), Some(node)).await?;
-        if let Err(why) = own.runs(pod).await {
-            return Ok(Tried::NotShared(why));
+        if let Err(late) = own.runs(pod).await {
+            let (pod, after_us, last_seen) = (pod.clone(), micros(late.after), late.last_seen);
+            return Ok(Tried::NotShared(VolumeState::PodNotRunning { pod, after_us, last_seen }));
         }
     }
     let [one, other] = &pods;
@@ -95,7 +97,11 @@ async fn share(
         };
         match own.ctx.poll_until(&what, SEEN_WITHIN, look).await {
             Ok(read) => read?,
-            Err(late) => return Ok(Tried::NotShared(late.to_string())),
+            Err(late) => {
+                let (reader, writer) = (reader.clone(), writer.clone());
+                let (after_us, last_seen) = (micros(late.after), late.last_seen);
+                return Ok(Tried::NotShared(VolumeState::NotShared { reader, writer, after_us, last_seen }));
+            }
         }
     }
     Ok(Tried::Shared)

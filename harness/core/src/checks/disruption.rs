@@ -38,9 +38,18 @@ pub struct Eviction {
 
 /// A condition that was still unmet at its deadline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Late {
-    pub at_us: u64,
-    pub message: String,
+#[serde(untagged)]
+pub enum Late {
+    TimedOut {
+        at_us: u64,
+        after_us: u64,
+        last_seen: String,
+    },
+    /// Free text recorded by an older version of Gauntlet.
+    Recorded {
+        at_us: u64,
+        message: String,
+    },
 }
 
 impl Evictions {
@@ -83,7 +92,11 @@ impl Evictions {
         let check = self.check.named(names::EVICTED_PODS_RETURN);
         let returns = match &self.not_back {
             None => check.held(Finding::AsExpected),
-            Some(late) => check.broken(Finding::message(&late.message)).at(late.at_us / 1000),
+            Some(Late::TimedOut { at_us, after_us, last_seen }) => {
+                let last_seen = Some(last_seen.clone());
+                check.broken(Finding::TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
+            }
+            Some(Late::Recorded { at_us, message }) => check.broken(Finding::message(message)).at(at_us / 1000),
         };
         [grants, refuses, Some(returns)].into_iter().flatten().collect()
     }

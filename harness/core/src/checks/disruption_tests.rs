@@ -80,10 +80,16 @@ fn excess_eviction_records_its_time() {
 
 #[test]
 fn unrecovered_pods_are_reported_at_the_deadline() {
-    let late = Late { at_us: 7_000_000, message: "2/3 ready".into() };
-    let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
-    assert_eq!(results[2].outcome, Outcome::Broken);
-    assert_eq!(moments(&results)[2], Some(7_000));
+    let timed_out = Finding::TimedOut { after_us: 5, limit_us: None, last_seen: Some("2/3 ready".into()) };
+    for (recorded, finding) in [
+        (r#"{"at_us": 7000000, "after_us": 5, "last_seen": "2/3 ready"}"#, timed_out),
+        (r#"{"at_us": 7000000, "message": "waited 2m"}"#, Finding::message("waited 2m")),
+    ] {
+        let late: Late = serde_json::from_str(recorded).unwrap();
+        let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
+        assert_eq!((results[2].outcome, &results[2].finding), (Outcome::Broken, &finding));
+        assert_eq!(moments(&results)[2], Some(7_000));
+    }
 }
 
 fn quorum(seen: &[(u64, u32, &str)]) -> Quorum {

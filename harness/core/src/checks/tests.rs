@@ -400,7 +400,7 @@ fn one_of_each_kind() -> Vec<CheckInput> {
         replicas: 3,
         limit: 1,
         requested: vec![Eviction { at_us: 1, pod: "a".into(), refused: Some("budget".into()) }],
-        not_back: Some(Late { at_us: 2, message: "late".into() }),
+        not_back: Some(Late::TimedOut { at_us: 2, after_us: 1, last_seen: "late".into() }),
     };
     let quorum = Quorum {
         check: check("quorum"),

@@ -96,6 +96,11 @@ fn a_broken_check_has_a_one_sentence_summary_with_numbers() {
             "no pod of nats could be evicted while all 3 were ready; its budget allows 1",
         ),
         (
+            check(names::EVICTED_PODS_RETURN).about(nats.clone()),
+            late("2/3 ready"),
+            "not all pods of nats were ready again 120 s after the evictions: 2/3 ready",
+        ),
+        (
             check(names::QUORUM_KEPT).about(nats),
             members,
             "12.3 s into the drain of n2 only 1 of 3 nats was ready; 2 are a quorum",

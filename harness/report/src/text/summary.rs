@@ -97,6 +97,10 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::SERVICE_ANSWERS, Finding::NoAnswer { url, message }) => {
             format!("the Service {of} does not answer: {url}: {message}")
         }
+        (names::EVICTED_PODS_RETURN, Finding::TimedOut { after_us, last_seen, .. }) => {
+            let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
+            format!("not all pods of {of} were ready again {time} after the evictions{seen}")
+        }
         (names::EVICTED_PODS_RETURN, Finding::Message { text }) => {
             format!("not all pods of {of} were ready again after the evictions: {text}")
         }
