@@ -2,6 +2,7 @@
 //! for each scenario that applies to Cordum, as many faults, checks and metrics as real ones have, and a longer wait.
 
 use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
 use gauntlet_core::{
     Check, Control, ExitCode, Finding, Metric, Observations, Proof, RunId, Seed, Subject, Verdict, names,
@@ -39,7 +40,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
         stand_ins: BTreeMap::from([("cordum/gateway".to_owned(), "a stand-in that answers on 8080".to_owned())]),
         has_real_programs: true,
         accepted: vec![],
-        remarks: vec!["a remark that is as long as remarks are ".repeat(6)],
+        remarks: vec![Remark::OfOverlay { text: "a remark that is as long as remarks are ".repeat(6) }],
     })
 }
 

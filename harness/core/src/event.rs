@@ -11,6 +11,7 @@ use crate::fault::FaultDescription;
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;
+use crate::remark::Remark;
 use crate::run::{ExitCode, RunId};
 use crate::scenario::ClusterNeed;
 use crate::schema1;
@@ -121,9 +122,9 @@ pub struct RunHeader {
     /// Known failures that do not affect the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<Accepted>,
-    /// Notes for the reader on how the system was deployed, one sentence each.
+    /// Notes for the reader on how the system was deployed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub remarks: Vec<String>,
+    pub remarks: Vec<Remark>,
 }
 
 impl RunHeader {
@@ -258,7 +259,8 @@ pub enum Event {
     },
     /// A note on the deployment, like those in the run header, that was only discovered later.
     Remark {
-        text: String,
+        #[serde(alias = "text")]
+        remark: Remark,
     },
     StageStarted {
         stage: Stage,

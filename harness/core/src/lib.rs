@@ -15,6 +15,7 @@
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`inapplicable`]: why a scenario does not apply to a deployment, as data
+//! - [`remark`]: how a system was deployed and what was not judged, as data
 //! - [`expectation`]: expectations that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`lint`]: mistakes in manifests that can be found without a cluster
@@ -71,6 +72,7 @@ pub mod problem;
 pub mod proof;
 pub mod proposal;
 pub mod redact;
+pub mod remark;
 pub mod run;
 pub mod scaling;
 pub mod scenario;

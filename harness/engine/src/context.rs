@@ -16,6 +16,7 @@ use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::event::{Event, Phase};
 use gauntlet_core::history::History;
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::Info;
 use gauntlet_core::timeline::{self, Action};
 use gauntlet_core::{Contract, Error, Observations, Redactor, Seed};
@@ -162,8 +163,8 @@ impl ScenarioContext {
     }
 
     /// Adds a remark that readers of the results need to see.
-    pub fn remark(&self, text: impl Into<String>) {
-        self.emitter.emit(Event::Remark { text: text.into() });
+    pub fn remark(&self, remark: Remark) {
+        self.emitter.emit(Event::Remark { remark });
     }
 
     /// Reports an action on the system that is not a fault.

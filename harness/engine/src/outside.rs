@@ -13,6 +13,7 @@ use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::certificate::{self, ServerCertificate};
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::remark::Remark;
 use k8s_openapi::api::core::v1;
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;
@@ -59,15 +60,17 @@ impl ScenarioContext {
                 reached.push(endpoint.clone());
                 continue;
             }
-            match choose(endpoint.host(), &entrances.ways(endpoint.host())) {
-                Ok(WayIn { address, secrets, denied }) => {
+            match choose(&entrances.ways(endpoint.host())) {
+                Some(WayIn { address, secrets, denied }) => {
                     let certificate = match is_over_tls(&endpoint.url) {
                         true => shown(self.access(), &secrets).await?,
                         false => ServerCertificate::Any,
                     };
                     reached.push(Endpoint { address, certificate, denied, ..endpoint.clone() });
                 }
-                Err(why) => self.remark(format!("not judged: the endpoint {}, since {why}", endpoint.name)),
+                None => {
+                    self.remark(Remark::NoAddress { endpoint: endpoint.name.clone(), host: endpoint.host().to_owned() })
+                }
             }
         }
         self.endpoints = reached.into();
@@ -95,10 +98,7 @@ impl ScenarioContext {
             Ok(found) => Ok(found.items.iter().map(|it| with_kind(it, kind)).collect()),
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(vec![]),
             Err(kube::Error::Api(status)) if status.code == 403 => {
-                self.remark(format!(
-                    "hosts of Gateways are looked up by DNS alone: no permission to list {}",
-                    resource.plural
-                ));
+                self.remark(Remark::GatewaysNotListed { resource: resource.plural.clone() });
                 Ok(vec![])
             }
             Err(error) => Err(error).with_context(|| format!("cannot list {}", resource.plural)),
@@ -125,19 +125,18 @@ impl Entrances {
 }
 
 /// Picks the first served way that has an address, and accepts the certificates of all served ways with that address.
-/// Without any Ingress or Gateway, falls back to DNS.
-fn choose(host: &str, ways: &[WayIn]) -> Result<WayIn, String> {
+/// Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
+fn choose(ways: &[WayIn]) -> Option<WayIn> {
     if ways.is_empty() {
-        return Ok(WayIn::default());
+        return Some(WayIn::default());
     }
     let served = || ways.iter().filter(|way| way.denied.is_none());
     if let Some(address) = served().find_map(|way| way.address.clone()) {
         let there = served().filter(|way| way.address.as_ref() == Some(&address));
         let secrets = there.flat_map(|way| way.secrets.iter().cloned()).collect();
-        return Ok(WayIn { address: Some(address), secrets, denied: None });
+        return Some(WayIn { address: Some(address), secrets, denied: None });
     }
-    let denied = ways.iter().find(|way| way.denied.is_some());
-    denied.cloned().ok_or_else(|| format!("no controller has published an address for {host}"))
+    ways.iter().find(|way| way.denied.is_some()).cloned()
 }
 
 /// The certificates in these Secrets. A missing Secret contributes none, as for controllers.
@@ -183,9 +182,8 @@ mod tests {
             (vec![way(None, "b", None), way(at, "a", Some("why"))], Some(way(at, "a", Some("why")))),
             (vec![way(None, "a", None)], None),
         ] {
-            assert_eq!(choose("shop.example", &ways).ok(), expected, "{ways:?}");
+            assert_eq!(choose(&ways), expected, "{ways:?}");
         }
-        assert!(choose("shop.example", &[way(None, "a", None)]).unwrap_err().contains("shop.example"));
     }
 
     #[test]
@@ -213,7 +211,7 @@ mod tests {
             [("shop.example", "of-ingress"), ("cart.example", "of-gateway"), ("other.example", "of-gateway")]
         {
             let expected = way(Some("10.0.0.9"), secret, None);
-            assert_eq!(choose(host, &entrances.ways(host)), Ok(expected), "{host}");
+            assert_eq!(choose(&entrances.ways(host)), Some(expected), "{host}");
         }
     }
 }

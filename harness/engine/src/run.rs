@@ -18,9 +18,9 @@ use gauntlet_core::baseline::{Baseline, Measurement, Origin};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
-use gauntlet_core::finding::PropertyDifference;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::manifests::placement::place_anywhere;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::SkipReason;
@@ -245,7 +245,7 @@ fn digest(
 }
 
 /// A remark that counts, by kind, the objects that the provider omits.
-fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<String> {
+fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Remark> {
     let count = |objects: &[Value]| {
         let mut kinds: BTreeMap<String, usize> = BTreeMap::new();
         for object in objects {
@@ -256,41 +256,32 @@ fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<String> {
     let taken = count(adapted);
     let missing = count(rendered).into_iter().filter_map(|(kind, all)| {
         let missing = all - taken.get(&kind).copied().unwrap_or(0);
-        (missing > 0).then(|| format!("{missing} {kind}"))
+        (missing > 0).then_some((kind, missing))
     });
-    let missing: Vec<String> = missing.collect();
-    (!missing.is_empty())
-        .then(|| format!("omitted because they have no effect on this cluster: {}", missing.join(", ")))
+    let kinds: BTreeMap<String, usize> = missing.collect();
+    (!kinds.is_empty()).then_some(Remark::Omitted { kinds })
 }
 
 /// A remark that lists the node constraints that were removed because the provider's nodes cannot satisfy them.
-fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<String> {
+fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Remark> {
     let asked = |objects: &[Value]| -> BTreeSet<String> {
         objects.iter().flat_map(|object| place_anywhere(&mut object.clone())).collect()
     };
     let (all, kept) = (asked(rendered), asked(adapted));
-    let missing: Vec<&str> = all.difference(&kept).map(String::as_str).collect();
-    (!missing.is_empty()).then(|| format!("no node of this cluster has {}: pods run without it", missing.join(", ")))
+    let constraints: Vec<String> = all.difference(&kept).cloned().collect();
+    (!constraints.is_empty()).then_some(Remark::ConstraintsRemoved { constraints })
 }
 
 /// A remark that lists the ConfigMaps in which this run's key verifies tokens, so that clients can get valid ones.
-fn own_keys(objects: &[Value]) -> Option<String> {
-    let changed = tokens::changed(objects, &tokens::own().ok()?.published());
-    let places = (!changed.is_empty()).then(|| changed.join(", "))?;
-    Some(format!(
-        "tokens are verified with a key generated for this run, since only the issuer can sign real ones: in ConfigMap {places} it replaces the \
-         URL of the issuer's keys"
-    ))
+fn own_keys(objects: &[Value]) -> Option<Remark> {
+    let config_maps = tokens::changed(objects, &tokens::own().ok()?.published());
+    (!config_maps.is_empty()).then_some(Remark::OwnTokenKey { config_maps })
 }
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
-fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<String> {
-    let misfits = conformance::misfits(deployment, rendered).into_iter();
-    let differences = misfits.map(|(name, PropertyDifference { property, expected, found })| {
-        format!("{name} ({property}: {found}, promised {expected})")
-    });
-    let differences: Vec<String> = differences.collect();
-    (!differences.is_empty()).then(|| format!("the overlay does not match the contract: {}", differences.join(", ")))
+fn misfits(deployment: Deployment<'_>, rendered: &[Value]) -> Option<Remark> {
+    let differences = conformance::misfits(deployment, rendered);
+    (!differences.is_empty()).then_some(Remark::Misfits { differences })
 }
 
 /// Runs the scenarios and emits all events between the run's first and last.
@@ -323,8 +314,8 @@ async fn execute(
                 misfits,
                 own_keys(&objects),
             ];
-            for text in known.into_iter().flatten() {
-                emitter.emit(Event::Remark { text });
+            for remark in known.into_iter().flatten() {
+                emitter.emit(Event::Remark { remark });
             }
             if let Some(digest) = digest {
                 options.rerun.command = format!("{} {}", options.rerun.command, digest.option());
@@ -388,15 +379,15 @@ mod tests {
     fn nodes_that_a_cluster_lacks_are_named() {
         let rendered = [json!({"spec": {"containers": [], "nodeSelector": {"pool": "gpu"}}})];
         assert_eq!(placed_anywhere(&rendered, &rendered), None);
-        let text = placed_anywhere(&rendered, &[json!({"spec": {"containers": []}})]).unwrap();
-        assert_eq!(text, "no node of this cluster has pool=gpu: pods run without it");
+        let remark = placed_anywhere(&rendered, &[json!({"spec": {"containers": []}})]).unwrap();
+        assert_eq!(remark, Remark::ConstraintsRemoved { constraints: vec!["pool=gpu".into()] });
     }
 
     #[test]
     fn omitted_objects_are_listed_by_kind() {
         let objects = ["Service", "RuntimeClass", "Service", "RuntimeClass"].map(|kind| json!({"kind": kind}));
         assert_eq!(left_out(&objects, &objects), None);
-        let text = left_out(&objects, &objects[..1]).unwrap();
-        assert_eq!(text, "omitted because they have no effect on this cluster: 2 RuntimeClass, 1 Service");
+        let kinds = [("RuntimeClass".to_owned(), 2), ("Service".to_owned(), 1)].into();
+        assert_eq!(left_out(&objects, &objects[..1]), Some(Remark::Omitted { kinds }));
     }
 }

@@ -19,6 +19,7 @@ use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{CheckResult, Contract, Error, Observations};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,8 +38,8 @@ pub struct System {
     pub overlay: String,
     /// A kustomization to deploy in place of the overlay's own: the overlay broken in one way.
     pub mutant: Option<PathBuf>,
-    /// Remarks for the report about how the system is deployed, one sentence each.
-    pub remarks: Vec<String>,
+    /// Remarks for the report about how the system is deployed.
+    pub remarks: Vec<Remark>,
     /// Accepted failures, which do not affect verdicts.
     pub accepted: Arc<[Accepted]>,
     /// Ids of the expectations that are disabled for this system.
@@ -55,7 +56,8 @@ pub struct System {
 
 impl System {
     pub fn new(contract: Contract, folder: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
-        let remarks = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone()).into_iter().collect();
+        let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
+        let remarks = text.into_iter().map(|text| Remark::OfOverlay { text }).collect();
         let (left_out, accepted) = (vec![], Arc::default());
         let disabled = Arc::new(contract.disabled.iter().map(|id| id.value.clone()).collect());
         let (contract, rendered) = (Arc::new(contract), Arc::default());
@@ -111,8 +113,7 @@ impl System {
         let of_contract = self.disabled.iter().cloned();
         self.disabled = Arc::new(of_contract.chain(expectations.iter().cloned()).collect());
         if !self.disabled.is_empty() {
-            let all: Vec<&str> = self.disabled.iter().map(String::as_str).collect();
-            self.remarks.push(format!("disabled, so not judged: {}", all.join(", ")));
+            self.remarks.push(Remark::Disabled { expectations: self.disabled.iter().cloned().collect() });
         }
         self
     }
@@ -139,7 +140,7 @@ impl System {
     }
 
     /// A deployment that is rendered already.
-    pub fn of_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<String>) -> Self {
+    pub fn of_rendered(contract: Contract, overlay: String, rendered: Rendered, remarks: Vec<Remark>) -> Self {
         let rendered = Arc::new(OnceCell::new_with(Some(rendered)));
         Self { remarks, rendered, ..Self::new(contract, PathBuf::new(), overlay, None) }
     }

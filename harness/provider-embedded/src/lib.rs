@@ -24,6 +24,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Contract, Error};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
 use room::Amounts;
@@ -117,7 +118,7 @@ impl Provider for Embedded {
         gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
     }
 
-    fn shortage(&self, objects: &[Value]) -> Option<String> {
+    fn shortage(&self, objects: &[Value]) -> Option<Remark> {
         room::shortage(Amounts::requested(objects), Amounts::of_machine())
     }
 

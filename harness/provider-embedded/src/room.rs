@@ -2,6 +2,7 @@
 //! so that pods with unusually large requests can still be scheduled.
 
 use gauntlet_core::manifests::room::most_requested;
+use gauntlet_core::remark::Remark;
 use gauntlet_embedded::Capacity;
 use serde_json::Value;
 
@@ -62,13 +63,13 @@ pub fn capacity(asked: Amounts) -> Capacity {
 }
 
 /// The remark for pods that request more than this machine has.
-pub fn shortage(asked: Amounts, machine: Amounts) -> Option<String> {
+pub fn shortage(asked: Amounts, machine: Amounts) -> Option<Remark> {
     let cpu = is_claimed(asked.cpu, HALF.cpu, MOST.cpu) && asked.cpu > machine.cpu;
     let memory = is_claimed(asked.memory, HALF.memory, MOST.memory) && asked.memory > machine.memory;
-    let cpu = cpu.then(|| format!("{:.0} CPUs", asked.cpu.ceil()));
-    let memory = memory.then(|| format!("{:.0} GiB of memory", (asked.memory / GIB).ceil()));
-    let missing: Vec<String> = [cpu, memory].into_iter().flatten().collect();
-    (!missing.is_empty()).then(|| format!("this machine does not have {}: pods run without it", missing.join(" and ")))
+    // The amounts are positive and at most `MOST`.
+    let cpus = cpu.then(|| asked.cpu.ceil() as u64);
+    let memory_gib = memory.then(|| (asked.memory / GIB).ceil() as u64);
+    (cpu || memory).then_some(Remark::Shortage { cpus, memory_gib })
 }
 
 #[cfg(test)]
@@ -96,16 +97,16 @@ mod tests {
     }
 
     #[test]
-    fn a_shortage_is_reported_in_one_line() {
+    fn a_shortage_is_reported_in_one_remark() {
         let machine = amounts(8.0, 24.0);
         for (asked, expected) in [
             (amounts(1.0, 1.0), None),
             (amounts(6.0, 20.0), None),
-            (amounts(1.0, 32.0), Some("this machine does not have 32 GiB of memory: pods run without it")),
-            (amounts(16.0, 32.0), Some("this machine does not have 16 CPUs and 32 GiB of memory: pods run without it")),
+            (amounts(1.0, 32.0), Some(Remark::Shortage { cpus: None, memory_gib: Some(32) })),
+            (amounts(16.0, 32.0), Some(Remark::Shortage { cpus: Some(16), memory_gib: Some(32) })),
             (amounts(1000.0, 1.0), None),
         ] {
-            assert_eq!(shortage(asked, machine).as_deref(), expected, "{asked:?}");
+            assert_eq!(shortage(asked, machine), expected, "{asked:?}");
         }
         assert_eq!(total_memory("MemTotal:       2048 kB\nMemFree: 1 kB\n"), Some(2.0 * 1024.0 * 1024.0));
     }

@@ -137,7 +137,7 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     properties.extend(judged.map(|judged| Property::new("promises", judged)));
     properties.extend(header.mutant.as_deref().map(|mutant| Property::new("mutant", mutant)));
     let remarks = header.remarks.iter().chain(&run.remarks);
-    properties.extend(remarks.map(|remark| Property::new("remark", remark.as_str())));
+    properties.extend(remarks.map(|remark| Property::new("remark", text::remark::remark(remark))));
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
     properties
         .extend(header.stand_ins.iter().map(|(image, runs)| Property::new(format!("stand-in.{image}"), runs.as_str())));

@@ -9,6 +9,7 @@ use gauntlet_core::baseline::{Comparison, Measurement, Origin};
 use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +31,7 @@ pub struct RunModel {
     /// Each stage with its detail and duration, in order. Unfinished stages have no duration.
     pub stages: Vec<(Stage, String, Option<u64>)>,
     /// Remarks in addition to those in the header.
-    pub remarks: Vec<String>,
+    pub remarks: Vec<Remark>,
     /// Notes and diagnostics that belong to no scenario.
     pub notes: Vec<At<String>>,
     pub diagnostics: Vec<DiagnosticsFile>,
@@ -93,8 +94,8 @@ impl RunModel {
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
             Event::OtherReleases { images } => self.other_releases.clone_from(images),
             // Several scenarios may emit the same remark.
-            Event::Remark { text } if self.remarks.contains(text) => {}
-            Event::Remark { text } => self.remarks.push(text.clone()),
+            Event::Remark { remark } if self.remarks.contains(remark) => {}
+            Event::Remark { remark } => self.remarks.push(remark.clone()),
             Event::ClusterReady { kubernetes, nodes, found, .. } => {
                 self.found.clone_from(found);
                 self.kubernetes = Some(kubernetes.clone());
@@ -234,7 +235,7 @@ impl RunModel {
         if !ids.is_empty() {
             caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
         }
-        caveats.extend(header.remarks.iter().chain(&self.remarks).cloned());
+        caveats.extend(header.remarks.iter().chain(&self.remarks).map(text::remark::remark));
         caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
         if header.is_of_manifests_only() {
             let images: Vec<String> = header.stand_ins.keys().cloned().collect();

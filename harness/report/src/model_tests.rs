@@ -151,7 +151,8 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stand_ins =
         ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stand-in that does nothing".to_owned())).into();
-    let remarks = vec!["custom resources without a definition were left out: 1 Certificate".to_owned()];
+    let remarks =
+        vec![Remark::IncompleteManifests { secrets: vec![], undefined: [("Certificate".to_owned(), 1)].into() }];
     let header = RunHeader { stand_ins, remarks, ..header };
     let held = observations(Outcome::Held);
     let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
@@ -185,7 +186,7 @@ fn kind_is_suggested_only_without_a_contract() {
 #[test]
 fn duplicate_remarks_appear_once_in_every_report() {
     const SAYS: &str = "not judged: the endpoint outside";
-    let remark = || Event::Remark { text: SAYS.to_owned() };
+    let remark = || Event::Remark { remark: Remark::Recorded(SAYS.to_owned()) };
     let held = observations(Outcome::Held);
     let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
     let (run, folder) = (RunModel::of(&events.map(|event| Record::new(0, event))), std::path::Path::new("r"));

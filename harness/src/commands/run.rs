@@ -8,6 +8,7 @@ use crate::console::say;
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::contract::accepted::day;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Error, ExitCode, RunId, Seed, Selection};
 use gauntlet_engine::diagnostics;
 use gauntlet_engine::folder::Folder;
@@ -128,8 +129,7 @@ fn without_long_scenarios(mut system: System, planned: Vec<Planned>, arguments: 
     let applies = |it: &&Planned| system.deployment().is_some_and(|deployment| it.scenario.applies(deployment).is_ok());
     let names: BTreeSet<&str> = long.iter().filter(applies).map(|it| it.scenario.info().name).collect();
     if !names.is_empty() {
-        let names = names.into_iter().collect::<Vec<_>>().join(",");
-        system.remarks.push(format!("not run by default, since it takes longer: --only {names}"));
+        system.remarks.push(Remark::LongScenarios { scenarios: names.into_iter().map(str::to_owned).collect() });
     }
     (system, planned)
 }

@@ -16,6 +16,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::apart;
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Contract, Error, expectation, lint, suggest};
 use gauntlet_engine::setup::System;
 use gauntlet_systems as systems;
@@ -221,12 +222,11 @@ async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -
         default_contract(source, &manifests, !pulls_images)
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
     let mistakes = lint::mistakes(&Manifests::of(&manifests));
-    let advice = namespace::advice(mistakes.iter().map(|mistake| &mistake.problem));
-    remarks.extend(advice.map(|advice| format!("objects refer to others in another namespace: {advice}")));
+    let suggested = namespace::suggested(mistakes.iter().map(|mistake| &mistake.problem));
+    remarks.extend(suggested.map(|namespace| Remark::OtherNamespace { namespace: namespace.to_owned() }));
     let nodes = apart::nodes_needed(&objects);
     if arguments.nodes.is_none() && u64::from(nodes) > apart::LEAST {
-        remarks
-            .push(format!("its pods need {nodes} nodes to be restarted and drained; use --nodes to test with fewer"));
+        remarks.push(Remark::NodesNeeded { nodes });
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
     system.left_out = left_out;

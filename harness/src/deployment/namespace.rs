@@ -1,16 +1,21 @@
 //! Suggests `--namespace` when objects without a namespace refer to objects in one.
 
 use gauntlet_core::lint::Problem;
+use gauntlet_report::text::remark::namespace_advice;
 use std::collections::BTreeMap;
 
 /// Suggests the `--namespace` that resolves the most problems; `None` if no problem is caused by a missing namespace.
-pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String> {
+pub fn suggested<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<&'a str> {
     let mut count: BTreeMap<&str, usize> = BTreeMap::new();
     for namespace in problems.filter_map(Problem::namespace) {
         *count.entry(namespace).or_default() += 1;
     }
-    let (namespace, _) = count.into_iter().max_by_key(|(_, problems)| *problems)?;
-    Some(format!("`--namespace {namespace}` puts objects without a namespace there"))
+    count.into_iter().max_by_key(|(_, problems)| *problems).map(|(namespace, _)| namespace)
+}
+
+/// The suggestion as a sentence.
+pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String> {
+    suggested(problems).map(namespace_advice)
 }
 
 #[cfg(test)]

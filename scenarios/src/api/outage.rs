@@ -11,6 +11,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -59,8 +60,8 @@ impl Scenario for ApiServerOutage {
         let observe = async {
             // The view is frozen: it shows the state from just before the outage.
             let workload = lost.as_ref().map(|(workload, _)| workload);
-            if let Some(why) = nothing_missed(workload, &ctx.view().snapshot()) {
-                ctx.remark(format!("whether controllers catch up once the API server is back is not judged: {why}"));
+            if let Some(remark) = nothing_missed(workload, &ctx.view().snapshot()) {
+                ctx.remark(remark);
             }
             tokio::time::sleep(AWAY_FOR).await;
             Ok(())
@@ -96,12 +97,11 @@ fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, Po
 
 /// Why controllers had nothing to catch up with, judging by the last state before the outage; `None` if a pod was
 /// missing.
-fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<String> {
+fn nothing_missed(lost_pod_of: Option<&Workload>, left: &Snapshot) -> Option<Remark> {
     let Some(workload) = lost_pod_of else {
-        return Some("no Deployment has several pods, so none was deleted".to_owned());
+        return Some(Remark::NoPodDeleted);
     };
-    let why = || format!("the deleted pod of {} was replaced before the API server went down", workload.name);
-    is_complete(workload, left).then(why)
+    is_complete(workload, left).then(|| Remark::ReplacedBeforeOutage { workload: workload.name.clone() })
 }
 
 /// Whether as many pods are ready as the workload asks for.
@@ -154,12 +154,12 @@ mod tests {
         for (replacement, expected) in [
             (None, None),
             (Some(pod("b", false)), None),
-            (Some(pod("b", true)), Some("the deleted pod of api was replaced before the API server went down")),
+            (Some(pod("b", true)), Some(Remark::ReplacedBeforeOutage { workload: "api".into() })),
         ] {
             let pods = std::iter::once(pod("a", true)).chain(replacement).collect();
             let deployments = vec![Arc::new(serde_json::from_value(deployment.clone()).unwrap())];
             let left = Snapshot { pods, deployments, ..Snapshot::default() };
-            assert_eq!(nothing_missed(Some(&workload), &left).as_deref(), expected);
+            assert_eq!(nothing_missed(Some(&workload), &left), expected);
         }
         assert!(nothing_missed(None, &Snapshot::default()).is_some());
     }

@@ -10,6 +10,7 @@ use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, names as checks};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::batch::v1::CronJob;
@@ -140,10 +141,7 @@ pub async fn remark_if_too_early(ctx: &ScenarioContext, namespace: &str, name: &
     let (snapshot, policies) = (ctx.view().snapshot(), late_policies(ctx.cluster()).await);
     let failed = problems(&[startup::Workload::new("Job", namespace, name)], &snapshot, &Existing::default());
     if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
-        ctx.remark(format!(
-            "the job {name} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as on real \
-             clusters; run it with --ideal to see whether that was the cause"
-        ));
+        ctx.remark(Remark::JobFailedEarly { job: name.to_owned() });
     }
 }
 

@@ -4,6 +4,7 @@
 use super::table::{Annotations, Route};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::lint::MistakeKind;
+use gauntlet_core::remark::Remark;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -18,10 +19,7 @@ pub async fn deny_without(ctx: &ScenarioContext, routes: &mut [Route]) {
         let found = match api.get_opt(&name).await {
             Ok(found) => found,
             Err(error) => {
-                let why = error_message(&error);
-                ctx.remark(format!(
-                    "not judged: the credentials in Secret {namespace}/{name}, which cannot be read: {why}"
-                ));
+                ctx.remark(Remark::CredentialsUnreadable { namespace, secret: name, message: error_message(&error) });
                 continue;
             }
         };

@@ -13,6 +13,7 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::ingress::NoSilence;
 use gauntlet_core::lint::MistakeKind;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -60,10 +61,7 @@ impl Scenario for IngressRoutes {
             routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
-            ctx.remark(format!(
-                "routes not tested, since no pods of the deployment are behind their Services: {}",
-                urls.join(", ")
-            ));
+            ctx.remark(Remark::RoutesLeadOutside { urls });
         }
         if routes.is_empty() {
             if !is_judged {

@@ -10,6 +10,7 @@ use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Finding, Situation, expectation, names, pattern};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Secret;
@@ -67,18 +68,13 @@ pub async fn annotations(
         return ctx.record(of_rate().broken(Finding::IngressMistake { mistake: Box::new(mistake) }));
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
-        ctx.remark(format!(
-            "not judged: whether the rate limit of the Ingress {name} allows its clients' load, since no endpoint of the contract \
-             has `requestsPerSecond` for its host"
-        ));
+        ctx.remark(Remark::RateLimitWithoutLoad { ingress: name.to_owned() });
     }
     match rate::wanted(&wanted) {
         Some(limit) if limit.can_be_exceeded() => {
             ctx.record(limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
-        Some(Limit { rate, .. }) => ctx.remark(format!(
-            "not judged: the rate limit of the Ingress {name}, since one client cannot reach {rate} requests per second"
-        )),
+        Some(Limit { rate, .. }) => ctx.remark(Remark::RateLimitTooHigh { ingress: name.to_owned(), per_second: rate }),
         None => {}
     }
 }
@@ -167,7 +163,7 @@ pub async fn certificates(ctx: &ScenarioContext) {
     for host in &hosts {
         match mistakes(ctx, host).await {
             Ok(mistakes) => judged.push((host, mistakes)),
-            Err(why) => ctx.remark(format!("not judged: the certificate in the Secret {why}")),
+            Err(remark) => ctx.remark(remark),
         }
     }
     for (ingress, mistakes) in by_ingress(judged) {
@@ -202,12 +198,15 @@ fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
 ///
 /// # Errors
 /// The name of a Secret, and why its certificate could not be read.
-async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMistake>, String> {
+async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMistake>, Remark> {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let mut mistakes = Vec::new();
     for name in &host.secrets {
-        let secret = api.get_opt(name).await.map_err(|error| format!("{name}: {}", error_message(&error)))?;
-        let secret = secret.ok_or_else(|| format!("{name}, which the manifests do not contain"))?;
+        let secret = api
+            .get_opt(name)
+            .await
+            .map_err(|error| Remark::CertificateUnreadable { secret: name.clone(), message: error_message(&error) })?;
+        let secret = secret.ok_or_else(|| Remark::CertificateMissing { secret: name.clone() })?;
         let data = secret.data.unwrap_or_default();
         let value = |key: &str| data.get(key).map(|value| value.0.as_slice());
         match certificates::problem(value("tls.crt"), value("tls.key"), &host.name, UnixTime::now()) {

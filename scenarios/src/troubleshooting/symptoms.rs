@@ -15,6 +15,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, Control, Error, Finding, Info, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -72,9 +73,9 @@ async fn try_all(ctx: &ScenarioContext, controller: Option<&Controller<'_>>) -> 
             continue;
         }
         let others = groups[index + 1..].iter().flatten();
-        let others: Vec<&str> = others.map(|other| other.symptom.as_str()).collect();
-        if !others.is_empty() {
-            ctx.remark(format!("the system did not recover, so these symptoms were not tried: {}", others.join(", ")));
+        let symptoms: Vec<String> = others.map(|other| other.symptom.value.clone()).collect();
+        if !symptoms.is_empty() {
+            ctx.remark(Remark::SymptomsNotTried { symptoms });
         }
         break;
     }

@@ -4,6 +4,7 @@ use super::own::OwnVolumes;
 use super::{class, difference, differing, one_of_each_class};
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_core::finding::{PropertyDifference, VolumeState};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Error, Finding};
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use kube::ResourceExt;
@@ -128,7 +129,7 @@ async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), 
         Err(error) => Err(error.message),
     };
     if own.ctx.poll_until("the volume to be deleted", DELETED_WITHIN, look).await.is_err() {
-        own.ctx.remark(format!("the volume {volume} of this run is left on the cluster: delete it, and its data"));
+        own.ctx.remark(Remark::VolumeLeft { volume: volume.to_owned() });
     }
     Ok(())
 }

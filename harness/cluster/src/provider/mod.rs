@@ -21,6 +21,7 @@ use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::finding::Delay;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Capability, Contract, Error, Seed};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -99,7 +100,7 @@ pub trait Provider: Send + Sync {
 
     /// Describes resources that these objects' pods request and that nodes advertise but cannot supply. Real nodes
     /// advertise only what they have.
-    fn shortage(&self, _objects: &[Value]) -> Option<String> {
+    fn shortage(&self, _objects: &[Value]) -> Option<Remark> {
         None
     }
 

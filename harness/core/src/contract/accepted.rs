@@ -3,6 +3,7 @@
 use super::deployment::Deployment;
 use super::model::{Only, Ref};
 use crate::check::{Check, CheckResult, Subject};
+use crate::remark::Remark;
 use crate::yaml::Located;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -80,14 +81,13 @@ pub fn day(unix_seconds: i64) -> String {
 }
 
 impl Deployment<'_> {
-    /// The failures accepted on `today`, and a message for each entry that has expired.
-    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<String>) {
+    /// The failures accepted on `today`, and a remark for each entry that has expired.
+    pub fn accepted(self, today: &str) -> (Vec<Accepted>, Vec<Remark>) {
         let (mut accepted, mut ended) = (Vec::new(), Vec::new());
         for entry in self.accepted_failures() {
             let until = entry.until.as_ref().map(|until| until.value.clone());
             if let Some(until) = until.as_deref().filter(|until| *until < today) {
-                let promise = &entry.promise.value;
-                ended.push(format!("failures of {promise} were accepted until {until} and count again"));
+                ended.push(Remark::AcceptanceEnded { promise: entry.promise.value.clone(), until: until.to_owned() });
                 continue;
             }
             accepted.push(Accepted {
@@ -122,7 +122,7 @@ objectives: {}
 accepted:
 ";
 
-    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<String>) {
+    fn accepted(entries: &str, overlay: &str, today: &str) -> (Vec<Accepted>, Vec<Remark>) {
         let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
         contract.deployment(Some(overlay)).unwrap().accepted(today)
     }

@@ -9,6 +9,7 @@ use crate::contract::Contract;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
 use crate::problem::Problems;
+use crate::remark::{ClassKind, Remark};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,8 +24,8 @@ pub struct DefaultContract {
     pub objects: Vec<Value>,
     /// The omitted custom resources.
     pub left_out: Vec<Value>,
-    /// Notes on what was generated or omitted, one sentence each.
-    pub remarks: Vec<String>,
+    /// Notes on what was generated or omitted.
+    pub remarks: Vec<Remark>,
 }
 
 /// The default contract for these manifests. With `stands_in`, unavailable images are replaced by stand-ins.
@@ -39,7 +40,7 @@ pub fn default_contract(
     let known = Manifests::of(manifests);
     let entries = |rows: Vec<Row>| rows.into_iter().map(Row::into_value).collect::<Vec<Value>>();
     let secrets = entries(needs::secrets(&known));
-    let made_up = made_up(&secrets);
+    let generated = secret_names(&secrets);
     let (certificates, secrets): (Vec<Value>, Vec<Value>) = secrets.into_iter().partition(may_hold_certificate);
     let certificates: Vec<Value> = certificates.iter().map(|secret| certificate(secret, &known)).collect();
     // Workloads with zero replicas have no pods to check.
@@ -47,8 +48,7 @@ pub fn default_contract(
         known.workloads.iter().partition(|workload| workload.initial_replicas() > 0);
     let workloads = started.into_iter().map(|workload| inventory::row(workload, &known)).collect();
     let without_pods: BTreeSet<&str> = without_pods.into_iter().map(|workload| workload.name).collect();
-    let not_started = (!without_pods.is_empty())
-        .then(|| format!("not judged, since the manifests give them no replicas: {}", list(&without_pods)));
+    let not_started = (!without_pods.is_empty()).then(|| Remark::NoReplicas { workloads: list(&without_pods) });
     let mut namespaces = known.namespaces();
     namespaces.extend(known.foreign_namespaces().into_keys());
     let autoscalers = known.of_kind("HorizontalPodAutoscaler").filter_map(|scaler| autoscaler(scaler, &known));
@@ -88,18 +88,19 @@ pub fn default_contract(
     } else {
         Default::default()
     };
-    let made = |what: &str, names: &BTreeSet<&str>| {
-        (!names.is_empty())
-            .then(|| format!("{what} classes that are not in the manifests were created: {}", list(names)))
+    let made = |of: ClassKind, names: &BTreeSet<&str>| {
+        (!names.is_empty()).then(|| Remark::ClassesCreated { of, names: list(names) })
     };
-    let stood_in = [made("storage", &classes), made("priority", &priorities), made("runtime", &runtimes)];
-    let stood_in: Vec<String> = stood_in.into_iter().flatten().collect();
+    let stood_in = [
+        made(ClassKind::Storage, &classes),
+        made(ClassKind::Priority, &priorities),
+        made(ClassKind::Runtime, &runtimes),
+    ];
+    let stood_in: Vec<Remark> = stood_in.into_iter().flatten().collect();
     objects.extend(classes.into_iter().map(storage_class));
     objects.extend(priorities.into_iter().map(priority_class));
     objects.extend(runtimes.into_iter().map(runtime_class));
-    let made_or_left_out: Vec<String> = made_up.into_iter().chain(without_definition(&left_out)).collect();
-    let made_or_left_out = (!made_or_left_out.is_empty()).then(|| made_or_left_out.join("; "));
-    let remarks = made_or_left_out.into_iter().chain(stood_in);
+    let remarks = incomplete(generated, &left_out).into_iter().chain(stood_in);
     let remarks =
         remarks.chain(not_started).chain(undecided(&known, &contract.images)).chain(unasked(&known)).collect();
     let left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
@@ -190,23 +191,20 @@ fn storage_class(name: &str) -> Value {
         "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer"})
 }
 
-fn list(names: &BTreeSet<&str>) -> String {
-    names.iter().copied().collect::<Vec<&str>>().join(", ")
+fn list(names: &BTreeSet<&str>) -> Vec<String> {
+    names.iter().copied().map(str::to_owned).collect()
 }
 
-fn made_up(secrets: &[Value]) -> Option<String> {
+fn secret_names(secrets: &[Value]) -> Vec<String> {
     let name = |secret: &Value| Some(format!("{}/{}", secret["namespace"].as_str()?, secret["name"].as_str()?));
-    let names: Vec<String> = secrets.iter().filter_map(name).collect();
-    (!names.is_empty()).then(|| {
-        format!("Secrets that are not in the manifests have random values or certificates: {}", names.join(", "))
-    })
+    secrets.iter().filter_map(name).collect()
 }
 
-fn without_definition(left_out: &[&Manifest]) -> Option<String> {
-    let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
+/// A remark on generated Secrets and omitted custom resources, if there are any.
+fn incomplete(secrets: Vec<String>, left_out: &[&Manifest]) -> Option<Remark> {
+    let mut undefined: BTreeMap<String, usize> = BTreeMap::new();
     for manifest in left_out {
-        *kinds.entry(manifest.kind()).or_default() += 1;
+        *undefined.entry(manifest.kind().to_owned()).or_default() += 1;
     }
-    let kinds: Vec<String> = kinds.into_iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-    (!kinds.is_empty()).then(|| format!("custom resources without a definition were left out: {}", kinds.join(", ")))
+    (!secrets.is_empty() || !undefined.is_empty()).then_some(Remark::IncompleteManifests { secrets, undefined })
 }

@@ -5,6 +5,7 @@ mod stores;
 
 use super::{Manifest, Source, default_contract, propose};
 use crate::Contract;
+use crate::remark::{ClassKind, JobSidecar, Remark};
 use serde_json::Value;
 
 const SHOP: &str = r#"
@@ -305,9 +306,11 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
     assert_eq!(
         run.remarks,
         [
-            "Secrets that are not in the manifests have random values or certificates: shop/web-token; custom resources without a \
-             definition were left out: 1 ServiceMonitor",
-            "not judged without a contract: that replicas with only a headless Service answer during faults (bus)",
+            Remark::IncompleteManifests {
+                secrets: vec!["shop/web-token".into()],
+                undefined: [("ServiceMonitor".to_owned(), 1)].into()
+            },
+            Remark::NeedsContract { headless: vec!["bus".into()], without_volume: vec![] },
         ]
     );
     assert!(default_contract(SOURCE, &manifests, false).unwrap().contract.images.is_empty());
@@ -370,7 +373,7 @@ fn missing_storage_class_is_created_on_a_stand_in_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
     let run = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
-    assert_eq!(run.remarks, ["storage classes that are not in the manifests were created: gp3"]);
+    assert_eq!(run.remarks, [Remark::ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] }]);
     assert_eq!(default_contract(SOURCE, &manifests(text), false).unwrap().objects.len(), 1);
     let pods = |class: &str| {
         format!(
@@ -392,7 +395,7 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
     };
     let made = |text: &str, stands_in| {
         let run = default_contract(SOURCE, &manifests(text), stands_in).unwrap();
-        run.remarks.iter().any(|remark| remark == "runtime classes that are not in the manifests were created: gvisor")
+        run.remarks.contains(&Remark::ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] })
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
     assert_eq!([made(&class("gvisor"), true), made(&class("kata"), true)], [false, false]);
@@ -418,7 +421,7 @@ fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
                 template: {metadata: {labels: {a: w}}, spec: {containers: [{name: x, image: redis}]}}}}\n";
     let proposed = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert!(proposed.contract.workloads.is_empty());
-    assert_eq!(proposed.remarks, ["not judged, since the manifests give them no replicas: web"]);
+    assert_eq!(proposed.remarks, [Remark::NoReplicas { workloads: vec!["web".into()] }]);
 }
 
 #[test]
@@ -439,7 +442,14 @@ spec:
           lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
 "#;
     let remarks = |stands_in| default_contract(SOURCE, &manifests(text), stands_in).unwrap().remarks;
-    assert_eq!(remarks(true), ["not judged, since stand-ins run: exec probes (web); lifecycle hooks (web)"]);
+    let hidden = Remark::HiddenByStandIns {
+        jobs: vec![],
+        with_exec_probes: vec!["web".into()],
+        with_hooks: vec!["web".into()],
+        without_pre_stop: vec![],
+        sidecars: vec![],
+    };
+    assert_eq!(remarks(true), [hidden]);
     assert!(remarks(false).is_empty());
 }
 
@@ -457,8 +467,9 @@ fn hooks_dropped_by_stand_ins_are_reported() {
             "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: w}}}}, template: \
              {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
-        let remarks = default_contract(SOURCE, &manifests(&text), true).unwrap().remarks.join("\n");
-        assert_eq!(remarks.contains("lifecycle hooks (web)"), is_reported, "{hooks}: {remarks}");
+        let remarks = default_contract(SOURCE, &manifests(&text), true).unwrap().remarks;
+        let is_it = |it: &Remark| matches!(it, Remark::HiddenByStandIns { with_hooks, .. } if *with_hooks == ["web"]);
+        assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
     }
 }
 
@@ -469,7 +480,7 @@ fn server_sidecar_in_a_job_is_reported() {
         let spec = format!("{{restartPolicy: Never, containers: [{work}{beside}]}}");
         let job =
             "{apiVersion: batch/v1, kind: Job, metadata: {name: report, namespace: shop}, spec: {template: {spec: ";
-        default_contract(SOURCE, &manifests(&format!("{job}{spec}}}}}}}")), true).unwrap().remarks.join("\n")
+        default_contract(SOURCE, &manifests(&format!("{job}{spec}}}}}}}")), true).unwrap().remarks
     };
     for (beside, is_reported) in [
         ("", false),
@@ -478,10 +489,8 @@ fn server_sidecar_in_a_job_is_reported() {
         (", {name: proxy, image: 'example.com/upload:1'}", false),
     ] {
         let output = remarks(beside);
-        assert_eq!(
-            output.contains("Job report ends only if its container proxy does"),
-            is_reported,
-            "{beside}: {output}"
-        );
+        let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
+        let is_it = |it: &Remark| matches!(it, Remark::HiddenByStandIns { sidecars, .. } if sidecars.contains(&proxy));
+        assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
     }
 }

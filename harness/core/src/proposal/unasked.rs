@@ -3,15 +3,16 @@
 use super::stores;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifests, list};
+use crate::remark::Remark;
 
 /// A remark that lists the untested properties, if there are any.
-pub fn unasked(known: &Manifests<'_>) -> Option<String> {
+pub fn unasked(known: &Manifests<'_>) -> Option<Remark> {
     let of = |is_it: &dyn Fn(&Workload<'_>) -> bool| {
         let workloads = known
             .workloads
             .iter()
             .filter(|workload| workload.is_serving() && workload.initial_replicas() > 0 && is_it(workload));
-        workloads.map(|workload| workload.name).collect::<Vec<&str>>().join(", ")
+        workloads.map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
     };
     let is_headless = |workload: &Workload<'_>| {
         let mut services = known.services(workload).peekable();
@@ -19,13 +20,8 @@ pub fn unasked(known: &Manifests<'_>) -> Option<String> {
         workload.replicas() > 1 && has_one && services.all(|service| service.object["spec"]["clusterIP"] == "None")
     };
     let is_volatile = |workload: &Workload<'_>| stores::is_store(known, workload) && !has_persistent_volume(workload);
-    let things = [
-        ("that replicas with only a headless Service answer during faults", of(&is_headless)),
-        ("data durability, since stores without a persistent volume lose data with their pods", of(&is_volatile)),
-    ];
-    let things = things.into_iter().filter(|(_, names)| !names.is_empty());
-    let things: Vec<String> = things.map(|(what, names)| format!("{what} ({names})")).collect();
-    (!things.is_empty()).then(|| format!("not judged without a contract: {}", things.join("; ")))
+    let (headless, without_volume) = (of(&is_headless), of(&is_volatile));
+    (!headless.is_empty() || !without_volume.is_empty()).then_some(Remark::NeedsContract { headless, without_volume })
 }
 
 fn has_persistent_volume(workload: &Workload<'_>) -> bool {
@@ -41,22 +37,24 @@ mod tests {
     use crate::manifests::Manifest;
     use serde_json::{Value, json};
 
-    fn remark(image: &str, volume: &Value, address: &str) -> String {
+    fn remark(image: &str, volume: &Value, address: &str) -> Option<Remark> {
         let spec = json!({"containers": [{"name": "db", "image": image}], "volumes": [volume]});
         let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": spec});
         let objects = [
             json!({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {"replicas": 3, "template": template}}),
             json!({"kind": "Service", "metadata": {"name": "db"}, "spec": {"clusterIP": address, "selector": {"app": "db"}}}),
         ];
-        unasked(&Manifests::of(&Manifest::rendered(&objects))).unwrap_or_default()
+        unasked(&Manifests::of(&Manifest::rendered(&objects)))
     }
 
     #[test]
     fn headless_replicas_and_stores_without_volumes_are_named() {
         let (empty, claim) = (json!({"name": "a", "emptyDir": {}}), json!({"name": "a", "persistentVolumeClaim": {}}));
-        assert_eq!(remark("postgres:17", &claim, ""), "");
-        assert_eq!(remark("example.com/web:1", &empty, ""), "");
-        assert!(remark("postgres:17", &empty, "").ends_with("lose data with their pods (db)"));
-        assert!(remark("postgres:17", &claim, "None").ends_with("answer during faults (db)"));
+        assert_eq!(remark("postgres:17", &claim, ""), None);
+        assert_eq!(remark("example.com/web:1", &empty, ""), None);
+        let volatile = Remark::NeedsContract { headless: vec![], without_volume: vec!["db".into()] };
+        assert_eq!(remark("postgres:17", &empty, ""), Some(volatile));
+        let headless = Remark::NeedsContract { headless: vec!["db".into()], without_volume: vec![] };
+        assert_eq!(remark("postgres:17", &claim, "None"), Some(headless));
     }
 }

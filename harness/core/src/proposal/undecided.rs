@@ -6,6 +6,7 @@ use crate::lint;
 use crate::manifests::workload::{PROBES, Workload};
 use crate::manifests::{Manifests, image_name, list};
 use crate::pattern;
+use crate::remark::{JobSidecar, Remark};
 use serde_json::Value;
 
 /// Images of servers that run until they are terminated. Other servers are recognized by their declared container
@@ -26,14 +27,14 @@ const SERVERS: [&str; 12] = [
 ];
 
 /// A remark that lists the behaviour that is not judged, if there is any.
-pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
+pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Remark> {
     let is_replaced = |container: &Value| {
         let name = image_name(container["image"].as_str().unwrap_or_default());
         images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|it| it.stand_in().is_some())
     };
     let of = |is_it: &dyn Fn(&Workload<'_>, &Value) -> bool| {
         let has_it = |workload: &&Workload<'_>| workload.containers().any(|it| is_replaced(it) && is_it(workload, it));
-        known.workloads.iter().filter(has_it).map(|workload| workload.name).collect::<Vec<&str>>().join(", ")
+        known.workloads.iter().filter(has_it).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
     };
     let by_command =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
@@ -49,21 +50,16 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<String> {
         let is_served = known.services(workload).next().is_some();
         workload.replicas() > 1 && is_served && answers && container["lifecycle"]["preStop"].is_null()
     };
-    let things = [
-        ("that jobs do their work", of(&|workload, _| !workload.is_serving())),
-        ("exec probes", of(&by_command)),
-        ("lifecycle hooks", of(&hooked)),
-        ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", of(&unwarned)),
-    ];
-    let things = things.into_iter().filter(|(_, names)| !names.is_empty());
-    let things = things.map(|(what, names)| format!("{what} ({names})"));
-    let jobs = known.workloads.iter().filter(|workload| !workload.is_serving());
-    let things: Vec<String> = things.chain(jobs.flat_map(|job| awaited_servers(job, &is_replaced))).collect();
-    (!things.is_empty()).then(|| format!("not judged, since stand-ins run: {}", things.join("; ")))
+    let lists = [of(&|workload, _| !workload.is_serving()), of(&by_command), of(&hooked), of(&unwarned)];
+    let all_jobs = known.workloads.iter().filter(|workload| !workload.is_serving());
+    let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
+    let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();
+    let [jobs, with_exec_probes, with_hooks, without_pre_stop] = lists;
+    is_any.then_some(Remark::HiddenByStandIns { jobs, with_exec_probes, with_hooks, without_pre_stop, sidecars })
 }
 
 /// Sidecars of a Job that appear to run forever. Their stand-ins exit, which would hide that the Job never completes.
-fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<String> {
+fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> Vec<JobSidecar> {
     let is_server = |container: &&Value| {
         let image = image_name(container["image"].as_str().unwrap_or_default());
         let program = image.rsplit('/').next().unwrap_or(image);
@@ -72,5 +68,5 @@ fn awaited_servers(job: &Workload<'_>, is_replaced: &dyn Fn(&Value) -> bool) -> 
     let has_others = job.containers().count() > 1;
     let servers = job.containers().filter(|container| has_others && is_replaced(container)).filter(is_server);
     let names = servers.filter_map(|container| container["name"].as_str());
-    names.map(|name| format!("Job {} ends only if its container {name} does", job.name)).collect()
+    names.map(|name| JobSidecar { job: job.name.to_owned(), container: name.to_owned() }).collect()
 }

@@ -4,6 +4,7 @@
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::ScenarioContext;
 use gauntlet_chaos::disturbance::Disturbance;
+use gauntlet_core::remark::Remark;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use kube::ResourceExt;
 use std::sync::PoisonError;
@@ -24,11 +25,11 @@ impl ScenarioContext {
                     && !disturbances.iter().any(|disturbance| may_end(disturbance, pod))
             };
             let Some(ended) = first_end(workload, &snapshot, self.begun, is_bystander) else { continue };
-            self.remark(format!(
-                "not judged: a container of {} exited with code {} during {}, though no fault was injected there; it may depend on \
-                 the fault's target",
-                ended.pod, ended.exit_code, self.name
-            ));
+            self.remark(Remark::BystanderExited {
+                pod: ended.pod,
+                exit_code: ended.exit_code,
+                scenario: self.name.clone(),
+            });
         }
     }
 }

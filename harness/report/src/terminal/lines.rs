@@ -6,6 +6,7 @@ use crate::text::fault::fault;
 use crate::text::metric;
 use crate::text::promise::word_of_check;
 use crate::text::proof::proof;
+use crate::text::remark::remark;
 use crate::text::words::{self, plural};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};
@@ -19,7 +20,8 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::DeploymentDigest { differs, .. } if !differs.is_empty() => {
             Some(format!("note: {}", differs.join("\nnote: ")))
         }
-        Event::Note { scenario: None, text } | Event::Remark { text } => Some(text.clone()),
+        Event::Note { scenario: None, text } => Some(text.clone()),
+        Event::Remark { remark: it } => Some(remark(it)),
         Event::FaultProven { scenario, proof: missing @ Proof::Missing(_), .. } => {
             Some(format!("[{scenario}] not proven that the fault took effect: {}", proof(missing)))
         }
@@ -83,7 +85,7 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
         Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), span(*took_ms))),
         Event::Waiting { .. } => waiting(event),
         Event::Note { scenario, text } => Some(format!("{}{text}", tag(scenario.as_ref()))),
-        Event::Remark { text } => Some(text.clone()),
+        Event::Remark { remark: it } => Some(remark(it)),
         Event::Action { scenario, action } => Some(format!("{}{}", tag(scenario.as_ref()), words::action(action))),
         Event::ClusterReady { cluster, kubernetes, nodes, found, .. } => {
             let found: String = found.iter().map(|(what, found)| format!("\n  {what}: {found}")).collect();

@@ -6,6 +6,7 @@ mod lines;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use crate::table;
+use crate::text::remark::remark;
 use crate::text::words::shortened;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -82,7 +83,7 @@ impl Terminal {
     /// The text to print for the next event. Each remark is printed once, and waiting lines only after a period without
     /// output.
     pub fn output(&mut self, record: &Record) -> Option<String> {
-        if matches!(&record.event, Event::Remark { text } if !self.remarks.insert(text.clone())) {
+        if matches!(&record.event, Event::Remark { remark: it } if !self.remarks.insert(remark(it))) {
             return None;
         }
         if let Event::RunStarted(header) = &record.event {

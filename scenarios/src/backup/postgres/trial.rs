@@ -12,6 +12,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::postgres::PostgresDump;
 use gauntlet_core::event::Phase;
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Situation, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
@@ -82,7 +83,7 @@ impl DatabaseTrial<'_> {
         }
         let changing = first.relations.len() - before.relations.len();
         if changing > 0 {
-            ctx.remark(format!("{changing} tables and sequences changed during the backup and are not compared"));
+            ctx.remark(Remark::ChangedDuringBackup { relations: changing });
         }
         Ok(Some((bytes, before)))
     }

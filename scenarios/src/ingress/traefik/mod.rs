@@ -21,6 +21,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::expectation::Expectation;
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
 use instance::Instance;
@@ -70,11 +71,7 @@ pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     ctx.without_fault();
     ctx.phase(Phase::Observe);
     if !table.left_out.is_empty() {
-        let kinds: Vec<&str> = table.left_out.iter().map(String::as_str).collect();
-        ctx.remark(format!(
-            "routes were requested without these Traefik middlewares, which are not judged: {}",
-            kinds.join(", ")
-        ));
+        ctx.remark(Remark::MiddlewaresLeftOut { kinds: table.left_out.iter().cloned().collect() });
     }
     let place = Place { namespace: instance.namespace, labels: instance.labels };
     let proxy = match Proxy::start_traefik(ctx, place, table.settings()).await {
@@ -106,7 +103,7 @@ fn is_running(pods: &[Arc<Pod>], namespace: &str, selector: &Value) -> bool {
 fn remark_on_untested(ctx: &ScenarioContext, rules: &[Rule]) {
     for rule in rules {
         if let RuleStatus::Untested(why) = &rule.status {
-            ctx.remark(format!("not requested: a route of the IngressRoute {}, since {why}", rule.route.ingress));
+            ctx.remark(Remark::RouteNotRequested { ingress_route: rule.route.ingress.clone(), reason: why.clone() });
         }
     }
 }
@@ -192,9 +189,9 @@ impl IngressRoute<'_> {
             Some(limit) if limit.can_be_exceeded() && limit.has_room() && limit.rate > 0 => {
                 self.rate(&check(names::RATE_LIMITED), limit, &first.url()).await;
             }
-            Some(Limit { rate, .. }) => self.ctx.remark(format!(
-                "not judged: the limit of the Middleware {name}, since one client cannot distinguish {rate} requests per second from a lower limit"
-            )),
+            Some(Limit { rate, .. }) => {
+                self.ctx.remark(Remark::MiddlewareLimitUntested { middleware: name.to_owned(), per_second: rate })
+            }
             None => {}
         }
     }

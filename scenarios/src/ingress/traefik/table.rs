@@ -6,6 +6,7 @@ use super::instance::Instance;
 use crate::ingress::table::{Annotations, Owner, PathKind, Route, service_of};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_core::remark::UntestedRoute;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,7 @@ pub enum RuleStatus {
     /// Traefik would not create the route, with the reason.
     Refused(String),
     /// A request would prove nothing about the deployment, with the reason.
-    Untested(String),
+    Untested(UntestedRoute),
 }
 
 /// One rule of an IngressRoute.
@@ -115,7 +116,7 @@ impl Reader<'_> {
         let (status, backend) = match self.router(route, at, rule) {
             Err(status) => (status, String::new()),
             Ok(_) if example.is_none() => {
-                (RuleStatus::Untested(format!("`{matched}` matches on more than a host and a path")), String::new())
+                (RuleStatus::Untested(UntestedRoute::ComplexMatch { rule: matched.to_owned() }), String::new())
             }
             Ok(address) => (RuleStatus::Served, address),
         };
@@ -255,7 +256,7 @@ impl Reader<'_> {
     fn is_behind(&self, service: &Manifest) -> Result<(), RuleStatus> {
         let selector = &service.object["spec"]["selector"];
         if selector.as_object().is_none_or(Map::is_empty) {
-            return Err(RuleStatus::Untested(format!("the Service {} points outside the deployment", service.name())));
+            return Err(RuleStatus::Untested(UntestedRoute::ExternalService { service: service.name().to_owned() }));
         }
         let selector = json!({"matchLabels": selector});
         let creates_pods = |object: &&&Manifest| {
@@ -270,8 +271,8 @@ impl Reader<'_> {
                 if owners.iter().all(|owner| owner.group().contains('.'))
                     && !(self.is_running)(service.namespace(), &selector) =>
             {
-                let (kind, name) = (owner.kind(), owner.name());
-                Err(RuleStatus::Untested(format!("no installed controller creates the pods of the {kind} {name}")))
+                let (resource, name) = (owner.kind().to_owned(), owner.name().to_owned());
+                Err(RuleStatus::Untested(UntestedRoute::NoController { resource, name }))
             }
             _ => Ok(()),
         }
@@ -370,7 +371,7 @@ mod tests {
     fn route_is_untested_if_the_controller_of_its_pods_is_missing() {
         assert_eq!(
             canary(false).0,
-            RuleStatus::Untested("no installed controller creates the pods of the Rollout web".to_owned())
+            RuleStatus::Untested(UntestedRoute::NoController { resource: "Rollout".into(), name: "web".into() })
         );
     }
 
