@@ -41,6 +41,10 @@ pub enum Subject {
     Pod(String),
     Node(String),
     Workload(String),
+    /// A Kubernetes object other than a pod, a node or a workload, such as an Ingress or a claim.
+    Object(String),
+    /// An entry of the contract that is no Kubernetes object, such as an alert, a symptom or a command.
+    Entry(String),
     Store(String),
     /// A shard of a store, by the address of its first primary.
     Shard(String),
@@ -67,6 +71,14 @@ impl Subject {
         Self::Workload(name.into())
     }
 
+    pub fn object(name: impl Into<String>) -> Self {
+        Self::Object(name.into())
+    }
+
+    pub fn entry(name: impl Into<String>) -> Self {
+        Self::Entry(name.into())
+    }
+
     pub fn store(name: impl Into<String>) -> Self {
         Self::Store(name.into())
     }
@@ -77,6 +89,8 @@ impl Subject {
             Self::Pod(name)
             | Self::Node(name)
             | Self::Workload(name)
+            | Self::Object(name)
+            | Self::Entry(name)
             | Self::Store(name)
             | Self::Shard(name)
             | Self::Client(name)
@@ -93,6 +107,14 @@ impl Subject {
             Self::Node(_) => Self::Node(String::new()),
             Self::Shard(_) => Self::Shard(String::new()),
             other => other.clone(),
+        }
+    }
+
+    /// The role by which results of two runs are paired. Older versions recorded objects and entries as workloads.
+    fn role_in_any_version(&self) -> Self {
+        match self {
+            Self::Object(name) | Self::Entry(name) => Self::workload(name),
+            other => other.role(),
         }
     }
 }
@@ -245,7 +267,7 @@ impl Check {
             one.zip(other).is_none_or(|(one, other)| role(one) == role(other))
         }
         (&self.id, &self.promise) == (&other.id, &other.promise)
-            && fits(self.subject.as_ref(), other.subject.as_ref(), Subject::role)
+            && fits(self.subject.as_ref(), other.subject.as_ref(), Subject::role_in_any_version)
             && fits(self.situation.as_ref(), other.situation.as_ref(), Situation::role)
     }
 }

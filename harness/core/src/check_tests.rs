@@ -47,6 +47,20 @@ fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
 }
 
 #[test]
+fn objects_and_entries_pair_with_the_workloads_that_older_runs_recorded_for_them() {
+    let old = [result("c", Some(Subject::workload("shop")), Outcome::Held)];
+    for (subject, is_paired) in [
+        (Subject::object("shop"), true),
+        (Subject::entry("shop"), true),
+        (Subject::object("blog"), false),
+        (Subject::store("shop"), false),
+    ] {
+        let new = [result("c", Some(subject), Outcome::Held)];
+        assert_eq!(pairs(&old, &new)[0].0.is_some(), is_paired, "{new:?}");
+    }
+}
+
+#[test]
 fn results_without_a_subject_pair_in_order() {
     let old = [result("c", None, Outcome::Broken), result("c", None, Outcome::Held)];
     let new = [result("c", Some(Subject::client("x")), Outcome::Held)];

@@ -69,7 +69,7 @@ pub fn routes(objects: &[Value]) -> Vec<Route> {
 /// The subject of the checks of an object: its name, or `namespace/name` if several objects of its kind have that name.
 pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> Subject {
     let same_name = objects.iter().filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
-    if same_name.count() > 1 { Subject::workload(format!("{namespace}/{name}")) } else { Subject::workload(name) }
+    if same_name.count() > 1 { Subject::object(format!("{namespace}/{name}")) } else { Subject::object(name) }
 }
 
 /// Whether an entry of the contract is about this Ingress. Among several Ingresses of its name, the entry's host selects
@@ -227,7 +227,7 @@ pub(super) mod tests {
             (object("Service", "b", "shop"), "shop"),
         ] {
             let objects = [object("Ingress", "a", "shop"), other];
-            assert_eq!(subject(&objects, "Ingress", ("a", "shop")), Subject::workload(expected));
+            assert_eq!(subject(&objects, "Ingress", ("a", "shop")), Subject::object(expected));
         }
     }
 

@@ -141,7 +141,7 @@ pub(super) struct Judge<'a> {
 impl Judge<'_> {
     pub fn check(&self, name: &str, subject: &str) -> Check {
         let promise = self.monitoring.promise.as_ref().map_or("", |promise| promise.as_str());
-        self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::workload(subject))
+        self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::entry(subject))
     }
 
     async fn targets(&self, prometheus: &Prometheus<'_>, rejected: &BTreeMap<String, String>) {

@@ -246,7 +246,7 @@ impl<'a> Commands<'a> {
     }
 
     fn check(&self, procedure: &Procedure, name: &str, about: &str) -> Check {
-        self.ctx.check(name, procedure.promise.as_str()).about(Subject::workload(about))
+        self.ctx.check(name, procedure.promise.as_str()).about(Subject::entry(about))
     }
 }
 

@@ -68,7 +68,7 @@ impl Scenario for SecurityAccess {
 async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<CheckResult, Error> {
     let (namespace, name) = (promised.namespace.as_str(), promised.account.as_str());
     let check = ctx.check(names::PERMISSIONS, promised.promise.as_str());
-    let check = check.about(Subject::workload(format!("ServiceAccount {name}"))).when(Situation::NoFault);
+    let check = check.about(Subject::object(format!("ServiceAccount {name}"))).when(Situation::NoFault);
     // A missing account would be denied everything.
     if !exists(ctx, namespace, name).await? {
         let (property, expected, found) = ("ServiceAccount".to_owned(), "to exist".to_owned(), "nothing".to_owned());

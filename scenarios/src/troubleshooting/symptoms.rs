@@ -83,7 +83,7 @@ async fn try_all(ctx: &ScenarioContext, controller: Option<&Controller<'_>>) -> 
 }
 
 fn check(ctx: &ScenarioContext, name: &str, symptom: &Symptom) -> Check {
-    ctx.check(name, symptom.promise.as_str()).about(Subject::workload(symptom.symptom.as_str()))
+    ctx.check(name, symptom.promise.as_str()).about(Subject::entry(symptom.symptom.as_str()))
 }
 
 /// Produces symptoms concurrently and corrects their causes. Returns whether the system recovered.

@@ -66,7 +66,7 @@ async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckRe
         let patterns: Vec<&str> = promised.claims.iter().map(|claim| claim.as_str()).collect();
         let check = |name: &str| {
             let check = ctx.check(name, promised.promise.as_str());
-            check.about(Subject::workload(patterns.join(", "))).when(Situation::NoFault)
+            check.about(Subject::object(patterns.join(", "))).when(Situation::NoFault)
         };
         let missing = missing(&patterns, &claims);
         if !missing.is_empty() {

@@ -1,7 +1,7 @@
 //! Conformance of Ingresses and monitoring.
 
 use super::{Comparison, Context};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use crate::duration::HumanDuration;
 use crate::manifests::{Manifest, list};
@@ -10,15 +10,23 @@ use serde_json::Value;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let ingresses = context.deployment.ingresses().filter_map(|ingress| {
-        context.result("ingress", &ingress.name.value, ingress.promise.as_ref(), of_ingress(context, ingress))
+        context.result(
+            "ingress",
+            Subject::object(&ingress.name.value),
+            ingress.promise.as_ref(),
+            of_ingress(context, ingress),
+        )
     });
     let monitoring = context.deployment.monitoring().into_iter().flat_map(|monitoring| {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
-        let targets =
-            targets.filter_map(move |it| context.result("scraped", &it.name, promise, of_target(context, it)?));
+        let targets = targets.filter_map(move |it| {
+            context.result("scraped", Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
+        });
         let alerts = monitoring.alerts.iter();
-        targets.chain(alerts.filter_map(move |it| context.result("alert", &it.name, promise, of_alert(context, it))))
+        targets.chain(alerts.filter_map(move |it| {
+            context.result("alert", Subject::entry(it.name.as_str()), promise, of_alert(context, it))
+        }))
     });
     ingresses.chain(monitoring).collect()
 }

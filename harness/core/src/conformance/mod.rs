@@ -85,9 +85,9 @@ impl<'a> Context<'a> {
     }
 
     /// Converts an object's comparison to a check result. `None` if the contract names no promise.
-    fn result(&self, name: &str, subject: &str, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
+    fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
         let check = Check::new(self.scenario, name, promise?.as_str());
-        let check = check.about(Subject::workload(subject)).when(Situation::NoFault);
+        let check = check.about(subject).when(Situation::NoFault);
         let Comparison { properties, differences } = compared;
         let is_same = differences.is_empty();
         let finding = Finding::Conformance { properties, differences };

@@ -2,7 +2,7 @@
 //! size. The overhead of Kubernetes and other systems is not counted.
 
 use super::{Comparison, Context, quantity};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::policy::Nodes;
 use crate::manifests::list;
 use crate::manifests::workload::Workload;
@@ -10,9 +10,10 @@ use serde_json::Value;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let Some(promised) = context.deployment.nodes() else { return vec![] };
-    let result = |name, subject, compared| context.result(name, subject, Some(&promised.promise), compared);
-    let pods = result("nodes", "all workloads", pods_fit(context, promised));
-    pods.into_iter().chain(result("volumes", "all workloads", claims_fit(context, promised))).collect()
+    let result =
+        |name, compared| context.result(name, Subject::workload("all workloads"), Some(&promised.promise), compared);
+    let pods = result("nodes", pods_fit(context, promised));
+    pods.into_iter().chain(result("volumes", claims_fit(context, promised))).collect()
 }
 
 fn amount(text: &str) -> f64 {

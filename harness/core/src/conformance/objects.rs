@@ -1,7 +1,7 @@
 //! Compares fields of individual objects with the partial objects in the contract.
 
 use super::{Comparison, Context, quantity};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::object::ObjectFields;
 use crate::manifests::Manifest;
 use crate::pattern;
@@ -10,8 +10,8 @@ use serde_json::Value;
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let results = context.deployment.objects().filter_map(|promised| {
         let name = promised.name.as_ref().map_or(String::new(), |name| format!(" {name}"));
-        let subject = format!("{}{name}", promised.kind.value);
-        context.result("fields", &subject, Some(&promised.promise), of_objects(context, promised))
+        let subject = Subject::object(format!("{}{name}", promised.kind.value));
+        context.result("fields", subject, Some(&promised.promise), of_objects(context, promised))
     });
     results.collect()
 }

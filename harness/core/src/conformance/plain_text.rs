@@ -2,7 +2,7 @@
 //! see them. Results name the location, never the value.
 
 use super::{Comparison, Context};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::Deployment;
 use crate::contract::prerequisites::SecretValue;
 use crate::manifests::workload::Workload;
@@ -19,12 +19,12 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let is_key = |name: &str| keys.contains(name);
     let pods = context.manifests.all.iter().filter_map(|manifest| {
         let workload = Workload::of(manifest).or_else(|| Workload::of_pod(manifest))?;
-        Some((workload.name.to_owned(), of_pods(&workload, &is_key)))
+        Some((Subject::workload(workload.name), of_pods(&workload, &is_key)))
     });
     let maps = context.manifests.of_kind("ConfigMap");
-    let maps = maps.map(|map| (format!("ConfigMap {}", map.name()), of_entries(map, &is_key)));
+    let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), of_entries(map, &is_key)));
     let compared = pods.chain(maps).filter(|(_, comparison)| !comparison.properties.is_empty());
-    compared.filter_map(|(subject, comparison)| context.result(CHECK, &subject, promise, comparison)).collect()
+    compared.filter_map(|(subject, comparison)| context.result(CHECK, subject, promise, comparison)).collect()
 }
 
 /// Keys of the contract's Secrets, except those with literal, non-secret values.

@@ -1,7 +1,7 @@
 //! Rules around the workloads: disruption budgets, autoscalers, quotas and default limits.
 
 use super::{Comparison, Context};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::manifests::list;
 use crate::proposal::pods;
@@ -10,16 +10,20 @@ use serde_json::Value;
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let budgets = deployment.budgets().filter_map(|budget| {
-        context.result("disruption-budget", &budget.name.value, Some(&budget.promise), of_budget(context, budget))
+        let subject = Subject::object(&budget.name.value);
+        context.result("disruption-budget", subject, Some(&budget.promise), of_budget(context, budget))
     });
     let autoscalers = deployment.autoscalers().filter_map(|scaler| {
-        context.result("autoscaler", &scaler.workload.value, scaler.promise.as_ref(), of_autoscaler(context, scaler))
+        let subject = Subject::workload(&scaler.workload.value);
+        context.result("autoscaler", subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
     });
     let quotas = deployment.quotas().filter_map(|quota| {
-        context.result("quota", &quota.name.value, quota.promise.as_ref(), of_quota(context, quota))
+        let subject = Subject::object(&quota.name.value);
+        context.result("quota", subject, quota.promise.as_ref(), of_quota(context, quota))
     });
     let limits = deployment.limits().filter_map(|limits| {
-        context.result("default-limits", &limits.namespace.value, limits.promise.as_ref(), of_limits(context, limits))
+        let subject = Subject::object(&limits.namespace.value);
+        context.result("default-limits", subject, limits.promise.as_ref(), of_limits(context, limits))
     });
     budgets.chain(autoscalers).chain(quotas).chain(limits).collect()
 }

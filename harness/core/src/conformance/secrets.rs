@@ -2,7 +2,7 @@
 //! check is that pods reference them by the documented names and keys.
 
 use super::{Comparison, Context};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
@@ -20,7 +20,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     }
     let promise = prerequisites.promise.as_ref();
     let results = listed.iter().filter_map(|((namespace, name), listing)| {
-        context.result("secret", name, promise, used(context, (namespace, name), listing))
+        context.result("secret", Subject::object(*name), promise, used(context, (namespace, name), listing))
     });
     results.collect()
 }

@@ -2,7 +2,7 @@
 //! in the manifests; a running server reports its own.
 
 use super::{Comparison, Context};
-use crate::check::CheckResult;
+use crate::check::{CheckResult, Subject};
 use crate::contract::Deployment;
 use crate::contract::model::Ref;
 use crate::contract::store::{Store, StoreKind};
@@ -91,7 +91,7 @@ fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<C
             value.map(str::to_owned).or_else(|| is_known(found, &configured).then(|| setting.server_default()))?;
         let mut comparison = Comparison::default();
         comparison.expect(setting.name, setting.is_met_by(&value), &setting.expected, &value);
-        context.result(setting.check, found.name, setting.promise, comparison)
+        context.result(setting.check, Subject::workload(found.name), setting.promise, comparison)
     });
     results.collect()
 }

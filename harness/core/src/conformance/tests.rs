@@ -18,7 +18,7 @@ fn broken(objects: &[Value]) -> Vec<String> {
     let broken = results.iter().filter(|result| result.outcome != Outcome::Held).map(|result| {
         let Finding::Conformance { differences, .. } = &result.finding else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
-        let Some(Subject::Workload(subject)) = &result.check.subject else { panic!("{result:?}") };
+        let Some(subject) = result.check.subject.as_ref().and_then(Subject::name) else { panic!("{result:?}") };
         let check = result.check.id.name();
         format!("{} {check} {subject}: {property} is {found}, promised {expected}", result.check.promise)
     });

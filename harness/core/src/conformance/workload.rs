@@ -34,7 +34,7 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
         let (expected, is) = (format!("only in {}", overlays.join(" and ")), format!("in {}", deployment.overlay_name));
         let mut comparison = Comparison::default();
         comparison.expect(found.kind, false, &expected, &is);
-        results.extend(context.result("workload", found.name, listed.promise.as_ref(), comparison));
+        results.extend(context.result("workload", Subject::workload(found.name), listed.promise.as_ref(), comparison));
     }
     results
 }
@@ -53,7 +53,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
         results.extend(unlisted.iter().filter_map(|found| {
             context.result(
                 "security",
-                found.name,
+                Subject::workload(found.name),
                 promised.promise.as_ref(),
                 compare_security(context, promised, found),
             )
@@ -111,7 +111,10 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
         .filter(|found| (found.namespace, found.name) == (promised.namespace.as_str(), name));
     let Some(found) = same_name.next().filter(|found| found.kind == promised.kind.as_str()) else {
         let comparison = absent(context, promised);
-        return context.result("workload", name, promised.promise.as_ref(), comparison).into_iter().collect();
+        return context
+            .result("workload", Subject::workload(name), promised.promise.as_ref(), comparison)
+            .into_iter()
+            .collect();
     };
     let mut inventory = inventory(context, promised, found);
     let mut results = Vec::new();
@@ -123,17 +126,22 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
             Some(promise) => {
                 let mut replicas = Comparison::default();
                 replicas.number("replicas", expected, Some(found.initial_replicas()));
-                results.extend(context.result("replicas", name, Some(promise), replicas));
+                results.extend(context.result("replicas", Subject::workload(name), Some(promise), replicas));
             }
             None => inventory.number("replicas", expected, Some(found.initial_replicas())),
         }
     }
-    results.extend(context.result("workload", name, promised.promise.as_ref(), inventory));
+    results.extend(context.result("workload", Subject::workload(name), promised.promise.as_ref(), inventory));
     let security = promised.security.as_ref();
     let security =
         security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
     results.extend(security.and_then(|promised| {
-        context.result("security", name, promised.promise.as_ref(), compare_security(context, promised, found))
+        context.result(
+            "security",
+            Subject::workload(name),
+            promised.promise.as_ref(),
+            compare_security(context, promised, found),
+        )
     }));
     results
 }

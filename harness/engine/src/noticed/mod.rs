@@ -86,14 +86,15 @@ impl ScenarioContext {
 
     fn moved(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
-        let check = self.undisturbed(names::PODS_STAY, expectation::STAYS_READY.id, &workload.name);
+        let check = self.undisturbed(names::PODS_STAY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let result = (!pods.is_empty()).then(|| check.broken(Finding::Replaced { pods }))?;
         // Failed probes never cause a pod to be replaced.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
     fn not_kept_ready(&self, workload: &Workload, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
-        let check = self.undisturbed(names::STAYS_READY, expectation::STAYS_READY.id, &workload.name);
+        let check =
+            self.undisturbed(names::STAYS_READY, expectation::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
         let ended = first_end(workload, snapshot, self.begun, |pod, _| ready.has_restarted(pod));
         let result = match &ended {
@@ -113,15 +114,16 @@ impl ScenarioContext {
         let repeated = warnings.repeated(&self.workloads, snapshot, self.begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others } = repeated;
-            let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, &about);
+            let about = if pods.is_empty() { Subject::object(about) } else { Subject::workload(about) };
+            let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
             Change { result: check.broken(Finding::Mistakes { messages }), namespace, pods }
         };
         repeated.map(change).collect()
     }
 
-    fn undisturbed(&self, name: &str, promise: &str, about: &str) -> Check {
-        self.check(name, promise).when(Situation::NoFault).about(Subject::workload(about))
+    fn undisturbed(&self, name: &str, promise: &str, about: Subject) -> Check {
+        self.check(name, promise).when(Situation::NoFault).about(about)
     }
 }
 
