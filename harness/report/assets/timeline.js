@@ -49,15 +49,15 @@ class Timeline {
     const quiet = this.data.pods.filter((pod) => !pod.changed).length;
     if (quiet) tools.push(this.podSwitch(quiet));
     this.readout = element("p", { class: "readout", "aria-live": "off" });
-    this.lanes = svg("svg", { class: "lanes", role: "img", "aria-label": "Phases, faults, actions, Kubernetes events and pods over time" });
+    this.tracks = svg("svg", { class: "tracks", role: "img", "aria-label": "Phases, faults, actions, Kubernetes events and pods over time" });
     this.panes = element("div", { class: "panes" });
     this.stage = element("div", {
       class: "stage", tabindex: "0", role: "group",
       "aria-label": "Timeline of " + this.host.dataset.name + ". Left and right move the cursor, with shift the view; plus and minus zoom, 0 shows the whole, f the fault, b the broken promise.",
       onkeydown: (event) => this.press(event),
-    }, this.lanes, this.panes);
-    this.lanes.addEventListener("pointermove", (event) => this.hover(event));
-    this.lanes.addEventListener("click", (event) => this.hover(event));
+    }, this.tracks, this.panes);
+    this.tracks.addEventListener("pointermove", (event) => this.hover(event));
+    this.tracks.addEventListener("click", (event) => this.hover(event));
     this.host.append(element("div", { class: "tools", role: "toolbar", "aria-label": "Zoom" }, ...tools), this.readout, this.stage);
     this.say(null);
     this.draw();
@@ -120,7 +120,7 @@ class Timeline {
   // Redraw for another zoom level.
   redraw() {
     const area = this.area();
-    drawLanes(this.lanes, this.data, this.view, area, this.allPods);
+    drawTracks(this.tracks, this.data, this.view, area, this.allPods);
     for (const chart of this.charts) chart.setScale("x", { min: this.view.from / 1000, max: this.view.to / 1000 });
     this.mark();
   }
@@ -180,7 +180,7 @@ class Timeline {
 
   hover(event) {
     const area = this.area();
-    const box = this.lanes.getBoundingClientRect();
+    const box = this.tracks.getBoundingClientRect();
     const share = (event.clientX - box.left - area.left) / (area.width - area.left - area.right);
     if (share >= 0 && share <= 1) this.point(this.view.from + share * (this.view.to - this.view.from));
   }
@@ -197,7 +197,7 @@ class Timeline {
     const share = (this.cursor - this.view.from) / (this.view.to - this.view.from);
     const inside = share >= 0 && share <= 1;
     const at = inside ? area.left + share * (area.width - area.left - area.right) : -9;
-    const line = this.lanes.querySelector(".cursor-line");
+    const line = this.tracks.querySelector(".cursor-line");
     line.setAttribute("x1", at);
     line.setAttribute("x2", at);
     for (const chart of this.charts) {

@@ -121,8 +121,8 @@ fn every_chart_has_labels() {
 fn charts_draw_what_the_clients_recorded() {
     let script = "const t = Gauntlet.timelines[0]; document.body.dataset.charts = JSON.stringify({
         drawn: t.charts.map((chart) => chart.data.slice(1).map((list) => list.reduce((sum, n) => sum + (n || 0), 0))),
-        pods: document.querySelectorAll('.lanes rect.pod').length, faults: document.querySelectorAll('.lanes rect.fault').length,
-        moments: document.querySelectorAll('.lanes .moment-line:not(.found)').length })";
+        pods: document.querySelectorAll('.tracks rect.pod').length, faults: document.querySelectorAll('.tracks rect.fault').length,
+        moments: document.querySelectorAll('.tracks .moment-line:not(.found)').length })";
     let loaded = load(script);
     let seen = loaded.json("charts");
     let succeeded = |wanted: &str| {

@@ -2,7 +2,7 @@
 //!
 //! The glossary's last column lists them. A word in backticks is retired as a name only, because a sentence may need it.
 //! Messages are the string literals of the code, the help of the command line and what the templates of the page show. The
-//! embedded Kubernetes is left out, for its words are those of Kubernetes, and so is the conversion of old recordings.
+//! conversion of old recordings is left out.
 
 use std::collections::BTreeMap;
 
@@ -183,7 +183,7 @@ fn retired_words_occur_in_no_public_name_and_in_no_message() {
     assert!(retired.len() > 10, "the glossary lists no retired words");
     let mut uses: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let files = ["harness", "scenarios"].iter().flat_map(|folder| rust_files(&root().join(folder)));
-    let is_exempt = |part: &str| matches!(part, "tests" | "embedded" | "schema1.rs") || part.ends_with("tests.rs");
+    let is_exempt = |part: &str| matches!(part, "tests" | "schema1.rs") || part.ends_with("tests.rs");
     for file in files.filter(|file| !file.iter().any(|part| is_exempt(&part.to_string_lossy()))) {
         let text = std::fs::read_to_string(&file).unwrap();
         let code = text.split("#[cfg(test)]").next().unwrap_or_default();

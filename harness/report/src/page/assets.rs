@@ -2,7 +2,7 @@
 
 pub const STYLE: &str = concat!(include_str!("../../assets/page.css"), include_str!("../../assets/matrix.css"));
 pub const SCRIPT: &str = concat!(
-    include_str!("../../assets/lanes.js"),
+    include_str!("../../assets/tracks.js"),
     include_str!("../../assets/charts.js"),
     include_str!("../../assets/timeline.js"),
     include_str!("../../assets/matrix.js"),

@@ -48,8 +48,8 @@ impl Browser {
               const inner = document.querySelector('iframe').contentDocument, all = (what) => [...inner.querySelectorAll(what)];
               const widest = (list) => Math.max(0, ...list.map((one) => one.getBoundingClientRect().right));
               document.body.dataset.width = JSON.stringify({{ page: inner.documentElement.scrollWidth,
-                pods: all('.lanes rect.pod').length, charts: all('.timeline canvas').length,
-                drawn: widest(all('.lanes, .timeline canvas')) }});
+                pods: all('.tracks rect.pod').length, charts: all('.timeline canvas').length,
+                drawn: widest(all('.tracks, .timeline canvas')) }});
             }}, 1000)
             </script></body>"
         );

@@ -43,7 +43,7 @@ pub struct Slot {
     /// Set while a fault holds the container down.
     pub held: bool,
     /// Set for a completed init container that must run again because the pod has lost its network.
-    pub again: bool,
+    pub must_rerun: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -92,7 +92,7 @@ impl Slot {
             image_backoff: Backoff::default(),
             pulls_since: None,
             held: false,
-            again: false,
+            must_rerun: false,
         }
     }
 
@@ -127,7 +127,7 @@ impl Slot {
     /// Whether the containers after this one may start.
     pub fn lets_pass(&self) -> bool {
         match self.role {
-            Role::Init => !self.again && matches!(&self.state, State::Terminated(ended) if ended.exit_code == 0),
+            Role::Init => !self.must_rerun && matches!(&self.state, State::Terminated(ended) if ended.exit_code == 0),
             Role::Sidecar => self.running().is_some() && self.started,
             Role::Main | Role::Ephemeral => true,
         }
@@ -138,7 +138,7 @@ impl Slot {
         match (self.role, pod_policy) {
             (Role::Ephemeral, _) => false,
             (Role::Sidecar, _) => true,
-            (Role::Init, _) if self.again => true,
+            (Role::Init, _) if self.must_rerun => true,
             (Role::Init, "Never") => false,
             (Role::Init, _) => ended.exit_code != 0,
             (Role::Main, "Never") => false,
@@ -185,7 +185,7 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
     let goes_on = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
     if slots.iter().any(|slot| slot.role == Role::Main && goes_on(slot)) {
         let done = |slot: &&mut Slot| slot.role == Role::Init && slot.lets_pass();
-        slots.iter_mut().filter(done).for_each(|slot| slot.again = true);
+        slots.iter_mut().filter(done).for_each(|slot| slot.must_rerun = true);
     }
 }
 

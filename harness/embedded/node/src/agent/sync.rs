@@ -239,7 +239,7 @@ impl Worker {
         }
         let now = Instant::now();
         if let Some(ended) = slot.ended().cloned() {
-            let done = slot.role == Role::Init && ended.exit_code == 0 && !slot.again;
+            let done = slot.role == Role::Init && ended.exit_code == 0 && !slot.must_rerun;
             if done || !slot.restarts_after(&ended, object::str_at(&pod, "/spec/restartPolicy")) {
                 return None;
             }
@@ -294,7 +294,7 @@ impl Worker {
             slot.restarts = runs_before;
             return Err(failure);
         }
-        slot.again = false;
+        slot.must_rerun = false;
         slot.image_backoff.reset();
         if let Some(ended) = previous {
             slot.backoff.advance(ended.at, Instant::now());

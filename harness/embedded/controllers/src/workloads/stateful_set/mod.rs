@@ -2,14 +2,14 @@
 //!
 //! - [`identity`]: names, labels, hostnames and volumes of the pods
 //! - [`claims`]: the volume claims of the pods and who owns them
-//! - [`round`]: the actions of one reconcile
+//! - [`reconcile`]: the actions of one reconcile
 //! - [`status`]: counters and revisions
 //!
 //! The rules are those of k8s.io/kubernetes/pkg/controller/statefulset.
 
 mod claims;
 mod identity;
-mod round;
+mod reconcile;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -64,8 +64,8 @@ impl Controller for StatefulSets {
         let current = current_revision(set, &revisions).unwrap_or_else(|| update.clone());
         let mut actions: Vec<Action> = promotion.into_iter().collect();
         let by_ordinal = pods.iter().filter_map(|pod| Some((identity::ordinal(set, pod)?, pod))).collect();
-        let round = round::Round { view, set, current: &current, update: &update, pods: by_ordinal, now };
-        actions.extend(round::next(&round));
+        let reconcile = reconcile::Reconcile { view, set, current: &current, update: &update, pods: by_ordinal, now };
+        actions.extend(reconcile::next(&reconcile));
         let labels = pods.iter().map(|pod| super::revisions::label_of(pod));
         let in_use = labels.chain([current.name.as_str(), update.name.as_str()]).collect();
         actions.extend(revisions.forget(set, &in_use));

@@ -17,7 +17,7 @@ use crate::workloads::revisions::{Revision, label_of};
 /// The maximum number of writes per reconcile, so that a large set does not starve others; the writes requeue the set.
 const BURST: usize = 64;
 
-pub struct Round<'a> {
+pub struct Reconcile<'a> {
     pub view: &'a View,
     pub set: &'a Object,
     pub current: &'a Revision,
@@ -34,15 +34,18 @@ enum Then {
     Stop,
 }
 
-pub fn next(round: &Round<'_>) -> Vec<Action> {
+pub fn next(reconcile: &Reconcile<'_>) -> Vec<Action> {
     let mut actions = Vec::new();
-    if round.fill(&mut actions) == Then::GoOn && round.shrink(&mut actions) == Then::GoOn && is_rolling(round.set) {
-        round.roll(&mut actions);
+    if reconcile.fill(&mut actions) == Then::GoOn
+        && reconcile.shrink(&mut actions) == Then::GoOn
+        && is_rolling(reconcile.set)
+    {
+        reconcile.roll(&mut actions);
     }
     actions
 }
 
-impl Round<'_> {
+impl Reconcile<'_> {
     fn is_ordered(&self) -> bool {
         str_at(self.set, "/spec/podManagementPolicy") != "Parallel"
     }

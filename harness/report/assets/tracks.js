@@ -1,9 +1,9 @@
 "use strict";
-// The lanes above the charts: phases, faults, Gauntlet's actions, Kubernetes events, pods. One SVG on the time axis of the
+// The tracks above the charts: phases, faults, Gauntlet's actions, Kubernetes events, pods. One SVG on the time axis of the
 // charts.
 
 const SVG = "http://www.w3.org/2000/svg";
-const LANE = { height: 20, gap: 4, pod: 15, label: 11 };
+const TRACK = { height: 20, gap: 4, pod: 15, label: 11 };
 
 function svg(name, attributes, parent) {
   const element = document.createElementNS(SVG, name);
@@ -22,7 +22,7 @@ function offset(ms) {
 }
 
 // Draws into `root` what `view` (milliseconds) shows of `data`. `area` has the width, the left gutter and the right pad.
-function drawLanes(root, data, view, area, allPods) {
+function drawTracks(root, data, view, area, allPods) {
   root.replaceChildren();
   const inner = area.width - area.left - area.right;
   const x = (ms) => area.left + ((ms - view.from) / (view.to - view.from)) * inner;
@@ -31,7 +31,7 @@ function drawLanes(root, data, view, area, allPods) {
   const body = () => svg("g", { "clip-path": `url(#${clip})` }, root);
 
   const label = (text, at, height) => {
-    const element = svg("text", { x: area.left - 8, y: at + height / 2, class: "lane-label" }, root);
+    const element = svg("text", { x: area.left - 8, y: at + height / 2, class: "track-label" }, root);
     element.textContent = text;
   };
 
@@ -47,26 +47,26 @@ function drawLanes(root, data, view, area, allPods) {
       titled(svg("rect", { x: left, y, width: Math.max(width - 1, 1), height, class: kind, rx: 2 }, group), text);
       if (width > 24) fitted(span.text, left + 5, y + height / 2, width - 8, group);
     }
-    y += height + LANE.gap;
+    y += height + TRACK.gap;
   };
 
   const ticks = (name, list) => {
     if (!list.length) return;
-    label(name, y, LANE.height);
+    label(name, y, TRACK.height);
     const group = body();
     for (const tick of list) {
       const at = x(tick.at);
       if (at < area.left || at > area.width - area.right) continue;
       const kind = tick.warning ? "tick warning" : "tick";
-      const height = tick.warning ? LANE.height - 4 : LANE.height - 10;
-      const mark = svg("rect", { x: at - 1.5, y: y + (LANE.height - height) / 2, width: 3, height, class: kind }, group);
+      const height = tick.warning ? TRACK.height - 4 : TRACK.height - 10;
+      const mark = svg("rect", { x: at - 1.5, y: y + (TRACK.height - height) / 2, width: 3, height, class: kind }, group);
       titled(mark, `${offset(tick.at)} ${tick.text}`);
     }
-    y += LANE.height + LANE.gap;
+    y += TRACK.height + TRACK.gap;
   };
 
-  spans("phase", data.phases, "phase", LANE.height);
-  spans("fault", data.faults, "fault", LANE.height);
+  spans("phase", data.phases, "phase", TRACK.height);
+  spans("fault", data.faults, "fault", TRACK.height);
   ticks("actions", data.actions);
   ticks("events", data.events);
   for (const pod of data.pods.filter((pod) => allPods || pod.changed)) {
@@ -88,11 +88,11 @@ function drawLanes(root, data, view, area, allPods) {
 }
 
 function drawPod(root, pod, { x, y, area, group }) {
-  const bar = LANE.pod - 5;
+  const bar = TRACK.pod - 5;
   if (area.narrow) {
-    const name = svg("text", { x: area.left, y: y + LANE.pod / 2, class: "lane-label inside" }, root);
+    const name = svg("text", { x: area.left, y: y + TRACK.pod / 2, class: "track-label inside" }, root);
     name.textContent = pod.name;
-    y += LANE.pod - 2;
+    y += TRACK.pod - 2;
   }
   for (const span of pod.spans) {
     const left = Math.max(x(span.from), area.left);
@@ -103,11 +103,11 @@ function drawPod(root, pod, { x, y, area, group }) {
     titled(svg("rect", { x: left, y: y + 2, width: Math.max(width, 1.5), height: bar, class: "pod " + span.state }, group), text);
   }
   if (!area.narrow) {
-    const name = svg("text", { x: area.left - 8, y: y + LANE.pod / 2, class: "lane-label" }, root);
+    const name = svg("text", { x: area.left - 8, y: y + TRACK.pod / 2, class: "track-label" }, root);
     name.textContent = shortened(pod.name, Math.floor((area.left - 12) / 6.1));
     titled(name, pod.name);
   }
-  return y + LANE.pod;
+  return y + TRACK.pod;
 }
 
 // A pod's name starts with its workload's name; the suffix distinguishes the replicas.
@@ -119,6 +119,6 @@ function shortened(text, letters) {
 function fitted(text, x, y, width, parent) {
   const letters = Math.floor(width / 6.2);
   if (letters < 3) return;
-  svg("text", { x, y, class: "lane-text" }, parent).textContent =
+  svg("text", { x, y, class: "track-text" }, parent).textContent =
     text.length <= letters ? text : text.slice(0, letters - 1) + "…";
 }

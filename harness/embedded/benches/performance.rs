@@ -45,7 +45,7 @@ fn main() -> Result<()> {
 }
 
 fn config(state: &tempfile::TempDir) -> Config {
-    Config { state_dir: state.path().to_owned(), ..Config::new("figures", 4) }
+    Config { state_dir: state.path().to_owned(), ..Config::new("bench", 4) }
 }
 
 /// Runs a benchmark on a new cluster, and stops the cluster even if the benchmark fails.
