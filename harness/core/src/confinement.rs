@@ -3,7 +3,7 @@
 //! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
 
 use crate::contract::workload::Security;
-use crate::finding::PropertyDifference;
+use crate::finding::{PropertyDifference, PropertyValue};
 use serde::{Deserialize, Serialize};
 
 /// A container's confinement, as read from another container that shares its process namespace.
@@ -53,65 +53,67 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
     for (name, found) in containers {
         compare_processes(&mut comparison, promised, name, &found.processes);
         if promised.read_only_root {
-            let instead = (!found.has_read_only_root).then(|| "writable".to_owned());
-            comparison.expect(format!("root file system of {name}"), "read-only", instead);
+            let instead = (!found.has_read_only_root).then_some(PropertyValue::Writable);
+            comparison.expect(format!("root file system of {name}"), PropertyValue::ReadOnly, instead);
         }
         if !promised.api_token {
-            let instead = found.token.as_ref().map(|place| format!("mounted at {place}"));
-            comparison.expect(format!("API token of {name}"), "not mounted", instead);
+            let instead = found.token.as_ref().map(|place| PropertyValue::Mounted { path: Some(place.clone()) });
+            comparison.expect(format!("API token of {name}"), PropertyValue::NotMounted, instead);
         }
     }
     comparison
 }
 
 fn compare_processes(comparison: &mut Comparison, promised: &Security, container: &str, processes: &[Process]) {
-    let mut each = |property: &str, expected: &str, instead: &dyn Fn(&Process) -> Option<String>| {
+    let mut each = |property: &str, expected: PropertyValue, instead: &dyn Fn(&Process) -> Option<PropertyValue>| {
         let first = processes.iter().find_map(|process| {
-            instead(process).map(|found| format!("{found} (process {}, {})", process.id, process.name))
+            let value = Box::new(instead(process)?);
+            Some(PropertyValue::OfProcess { value, id: process.id, name: process.name.clone() })
         });
         comparison.expect(format!("{property} of {container}"), expected, first);
     };
     match promised.run_as_user {
-        Some(user) => each("user", &user.to_string(), &|process| other_than(user, &process.users)),
+        Some(user) => each("user", user.to_string().into(), &|process| other_than(user, &process.users)),
         None if promised.run_as_non_root => {
-            each("user", "not root", &|process| process.users.contains(&0).then(|| "root".to_owned()));
+            each("user", PropertyValue::NotRoot, &|process| process.users.contains(&0).then(|| "root".into()));
         }
         None => {}
     }
     if let Some(group) = promised.run_as_group {
-        each("group", &group.to_string(), &|process| other_than(group, &process.groups));
+        each("group", group.to_string().into(), &|process| other_than(group, &process.groups));
     }
     if !promised.drop_capabilities.is_empty() {
         let dropped = promised.drop_capabilities.iter().fold(0, |bits, name| bits | bits_of(name));
         let expected = match dropped {
-            u64::MAX => "none".to_owned(),
-            _ => format!("without {}", promised.drop_capabilities.join(", ")),
+            u64::MAX => PropertyValue::Empty,
+            _ => PropertyValue::Without { capabilities: promised.drop_capabilities.clone() },
         };
-        each("capabilities", &expected, &|process| names_of(process.capabilities & dropped));
+        each("capabilities", expected, &|process| names_of(process.capabilities & dropped));
     }
     if !promised.allow_privilege_escalation {
-        each("privilege escalation", "not allowed", &|process| {
-            (!process.no_new_privileges).then(|| "allowed".to_owned())
+        each("privilege escalation", PropertyValue::NotAllowed, &|process| {
+            (!process.no_new_privileges).then_some(PropertyValue::Allowed)
         });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
-        each("seccomp filter", profile, &|process| (!process.filters_system_calls).then(|| "none".to_owned()));
+        each("seccomp filter", profile.into(), &|process| {
+            (!process.filters_system_calls).then_some(PropertyValue::Empty)
+        });
     }
 }
 
 impl Comparison {
     /// Records a compared property. `instead` is the value found if it differs from `expected`.
-    fn expect(&mut self, property: String, expected: &str, instead: Option<String>) {
+    fn expect(&mut self, property: String, expected: PropertyValue, instead: Option<PropertyValue>) {
         if let Some(found) = instead {
-            let (property, expected) = (property.clone(), expected.to_owned());
-            self.differences.push(PropertyDifference { property, expected, found });
+            self.differences.push(PropertyDifference { property: property.clone(), expected, found });
         }
         self.properties.push(property);
     }
 }
 
-fn other_than(promised: i64, ids: &[u32]) -> Option<String> {
-    ids.iter().find(|id| i64::from(**id) != promised).map(u32::to_string)
+fn other_than(promised: i64, ids: &[u32]) -> Option<PropertyValue> {
+    ids.iter().find(|id| i64::from(**id) != promised).map(|id| id.to_string().into())
 }
 
 /// In the order of their bits (`linux/capability.h`).
@@ -167,17 +169,18 @@ fn bits_of(name: &str) -> u64 {
 }
 
 /// The capabilities of these bits; `None` where there are none.
-fn names_of(bits: u64) -> Option<String> {
+fn names_of(bits: u64) -> Option<PropertyValue> {
     let held = (0..u64::BITS as usize).filter(|place| bits & (1_u64 << *place) != 0);
     let names = held.map(|place| CAPABILITIES.get(place).map_or_else(|| place.to_string(), |name| (*name).to_owned()));
     let names: Vec<String> = names.collect();
-    (!names.is_empty()).then(|| names.join(", "))
+    (!names.is_empty()).then(|| names.join(", ").into())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::yaml;
+    use PropertyValue::{Allowed, Empty, Mounted, NotAllowed, NotMounted, NotRoot, ReadOnly, Without, Writable};
 
     const STRICT: &str = "{name: strict, runAsNonRoot: true, runAsUser: 999, runAsGroup: 998, seccomp: RuntimeDefault,
         readOnlyRoot: true, dropCapabilities: [ALL]}";
@@ -201,10 +204,13 @@ mod tests {
         Confinement { processes: vec![process(1), process(7)], has_read_only_root: true, token: None }
     }
 
-    fn differences(promised: &Security, found: Confinement) -> Vec<String> {
-        let compared = compare(promised, &[("db".to_owned(), found)]);
-        let text = |it: PropertyDifference| format!("{}: {}, promised {}", it.property, it.found, it.expected);
-        compared.differences.into_iter().map(text).collect()
+    fn differences(promised: &Security, found: Confinement) -> Vec<PropertyDifference> {
+        compare(promised, &[("db".to_owned(), found)]).differences
+    }
+
+    fn of_process(id: u32, property: &str, expected: PropertyValue, found: PropertyValue) -> PropertyDifference {
+        let found = PropertyValue::OfProcess { value: Box::new(found), id, name: "server".to_owned() };
+        PropertyDifference::new(property, expected, found)
     }
 
     #[test]
@@ -217,25 +223,19 @@ mod tests {
     #[test]
     fn every_promise_is_broken_by_the_first_process_that_does_not_keep_it() {
         type Change = fn(&mut Process);
-        let cases: [(Change, &str); 6] = [
-            (|it| it.users[2] = 0, "user of db: 0 (process 7, server), promised 999"),
-            (|it| it.groups[1] = 0, "group of db: 0 (process 7, server), promised 998"),
-            (|it| it.capabilities = 1 << 13, "capabilities of db: NET_RAW (process 7, server), promised none"),
-            (|it| it.capabilities = (1 << 50) | 1, "capabilities of db: CHOWN, 50 (process 7, server), promised none"),
-            (
-                |it| it.no_new_privileges = false,
-                "privilege escalation of db: allowed (process 7, server), promised not allowed",
-            ),
-            (
-                |it| it.filters_system_calls = false,
-                "seccomp filter of db: none (process 7, server), promised RuntimeDefault",
-            ),
+        let cases: [(Change, &str, PropertyValue, PropertyValue); 6] = [
+            (|it| it.users[2] = 0, "user of db", "999".into(), "0".into()),
+            (|it| it.groups[1] = 0, "group of db", "998".into(), "0".into()),
+            (|it| it.capabilities = 1 << 13, "capabilities of db", Empty, "NET_RAW".into()),
+            (|it| it.capabilities = (1 << 50) | 1, "capabilities of db", Empty, "CHOWN, 50".into()),
+            (|it| it.no_new_privileges = false, "privilege escalation of db", NotAllowed, Allowed),
+            (|it| it.filters_system_calls = false, "seccomp filter of db", "RuntimeDefault".into(), Empty),
         ];
-        for (change, expected) in cases {
+        for (change, property, expected, instead) in cases {
             let mut found = confined();
             change(&mut found.processes[1]);
-            assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
-            assert_eq!(differences(&lax(""), found), [""; 0], "unpromised properties are not checked");
+            assert_eq!(differences(&promised(STRICT), found.clone()), [of_process(7, property, expected, instead)]);
+            assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
     }
 
@@ -243,11 +243,11 @@ mod tests {
     fn a_writable_root_and_a_token_are_differences() {
         let found = Confinement { has_read_only_root: false, token: Some("/run/token".to_owned()), ..confined() };
         let expected = [
-            "root file system of db: writable, promised read-only",
-            "API token of db: mounted at /run/token, promised not mounted",
+            PropertyDifference::new("root file system of db", ReadOnly, Writable),
+            PropertyDifference::new("API token of db", NotMounted, Mounted { path: Some("/run/token".to_owned()) }),
         ];
         assert_eq!(differences(&promised(STRICT), found.clone()), expected);
-        assert_eq!(differences(&lax(""), found), [""; 0]);
+        assert_eq!(differences(&lax(""), found), []);
     }
 
     #[test]
@@ -255,12 +255,13 @@ mod tests {
         let mut found = confined();
         found.processes[0].capabilities = (1 << 13) | (1 << 12);
         let dropped = lax(", dropCapabilities: [NET_RAW]");
-        let expected = ["capabilities of db: NET_RAW (process 1, server), promised without NET_RAW"];
+        let without = Without { capabilities: vec!["NET_RAW".to_owned()] };
+        let expected = [of_process(1, "capabilities of db", without, "NET_RAW".into())];
         assert_eq!(differences(&dropped, found.clone()), expected);
         let non_root = Security { run_as_non_root: true, ..lax("") };
-        assert_eq!(differences(&non_root, found.clone()), [""; 0]);
+        assert_eq!(differences(&non_root, found.clone()), []);
         found.processes[0].users = vec![0; 4];
-        assert_eq!(differences(&non_root, found), ["user of db: root (process 1, server), promised not root"]);
+        assert_eq!(differences(&non_root, found), [of_process(1, "user of db", NotRoot, "root".into())]);
     }
 
     #[test]

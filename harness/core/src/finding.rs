@@ -4,16 +4,19 @@
 //! - Errors, also Gauntlet's own, and why a step of a restore failed: [`Finding::RestoreFailed`].
 //! - The last observed state of a wait, in Gauntlet's words: every `last_seen`, [`StartupCause::NotReady`] and
 //!   [`NotObserved::SymptomBefore`].
-//! - Names and values of compared properties: [`Finding::Value`] and [`Finding::Conformance`]. Some are English phrases,
-//!   such as `clients without TLS on port 4222` or `no rule has it`.
+//! - Names of compared properties, which are labels such as `clients without TLS on port 4222`, and their values as a
+//!   manifest, a contract or a store has them: [`PropertyValue::Literal`].
+//! - The values of [`Finding::Value`]. Some are English phrases.
 //! - Labels of what was examined, such as a request, a container, a file with its size or a step of a restore.
 //! - What older versions recorded.
 //!
 //! No code branches on Gauntlet's own wording. Some code recognizes messages of Kubernetes, such as the scheduler's.
 
 mod not_observed;
+mod property;
 
 pub use not_observed::{NotObserved, Unserved};
+pub use property::{PropertyDifference, PropertyValue};
 
 use crate::check::Situation;
 use crate::checkers::{Anomalies, Shortfall};
@@ -561,14 +564,6 @@ impl NameNotCovered {
         };
         Self { server: server.to_owned(), name: name.to_owned(), covers: presented.iter().map(plain).collect() }
     }
-}
-
-/// A property that is not as promised.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
-pub struct PropertyDifference {
-    pub property: String,
-    pub expected: String,
-    pub found: String,
 }
 
 /// Why pods of a workload do not start or do not become ready.

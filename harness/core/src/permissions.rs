@@ -4,7 +4,7 @@
 
 use crate::check::{Check, CheckResult};
 use crate::contract::access::AccountAccess;
-use crate::finding::{Finding, PropertyDifference};
+use crate::finding::{Finding, PropertyDifference, PropertyValue};
 use std::collections::{BTreeMap, BTreeSet};
 
 const VERBS: [&str; 8] = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"];
@@ -193,8 +193,8 @@ pub fn judge(check: &Check, answers: &[Answer]) -> CheckResult {
     if is_same { check.held(finding) } else { check.broken(finding) }
 }
 
-fn list(verbs: &[&str]) -> String {
-    if verbs.is_empty() { "nothing".to_owned() } else { verbs.join(", ") }
+fn list(verbs: &[&str]) -> PropertyValue {
+    if verbs.is_empty() { PropertyValue::Absent } else { verbs.join(", ").into() }
 }
 
 #[cfg(test)]
@@ -231,8 +231,8 @@ mod tests {
         };
         assert_eq!(reported(READS, reads), [""; 0]);
         assert_eq!(reported("[]", |_, _, _| false), [""; 0]);
-        assert_eq!(reported("[]", reads), ["secrets in shop: get, list, promised nothing"]);
-        assert_eq!(reported(READS, |_, _, _| false), ["secrets in shop: nothing, promised get, list"]);
+        assert_eq!(reported("[]", reads), ["secrets in shop: get, list, promised Absent"]);
+        assert_eq!(reported(READS, |_, _, _| false), ["secrets in shop: Absent, promised get, list"]);
     }
 
     #[test]
@@ -240,11 +240,11 @@ mod tests {
         let in_bank = |verb: &str, resource: &str, namespace: &str| {
             (verb, resource, namespace) == ("create", "pods/exec", "bank")
         };
-        assert_eq!(reported("[]", in_bank), ["pods/exec in bank: create, promised nothing"]);
+        assert_eq!(reported("[]", in_bank), ["pods/exec in bank: create, promised Absent"]);
         let in_all = |verb: &str, resource: &str, _: &str| (verb, resource) == ("delete", "pods");
-        assert_eq!(reported("[]", in_all), ["pods in all namespaces: delete, promised nothing"]);
+        assert_eq!(reported("[]", in_all), ["pods in all namespaces: delete, promised Absent"]);
         let nodes = |verb: &str, resource: &str, _: &str| (verb, resource) == ("get", "nodes/proxy");
-        assert_eq!(reported("[]", nodes), ["nodes/proxy: get, promised nothing"]);
+        assert_eq!(reported("[]", nodes), ["nodes/proxy: get, promised Absent"]);
     }
 
     #[test]
@@ -257,7 +257,7 @@ mod tests {
         let named = "[{verbs: [get], resources: [secrets], names: [key]}]";
         let any =
             |verb: &str, resource: &str, namespace: &str| (verb, resource, namespace) == ("get", "secrets", "shop");
-        assert_eq!(reported(named, any), ["secrets in shop: get, promised nothing"], "it may read the others too");
+        assert_eq!(reported(named, any), ["secrets in shop: get, promised Absent"], "it may read the others too");
         let owner = "[{verbs: ['*'], resources: ['*']}]";
         assert_eq!(reported(owner, |_, _, namespace| namespace == "shop"), [""; 0]);
     }

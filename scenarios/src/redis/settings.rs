@@ -36,8 +36,7 @@ fn judged<'a>(
     for (pod, found) in values {
         let property = format!("{} of {pod}", setting.name);
         if !setting.is_met_by(found) {
-            let (expected, found) = (setting.expected.clone(), found.clone());
-            differences.push(PropertyDifference { property: property.clone(), expected, found });
+            differences.push(PropertyDifference::new(property.clone(), setting.expected.as_str(), found.as_str()));
         }
         properties.push(property);
     }

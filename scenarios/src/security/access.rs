@@ -71,8 +71,8 @@ async fn look_at(ctx: &ScenarioContext, promised: &AccountAccess) -> Result<Chec
     let check = check.about(Subject::object(format!("ServiceAccount {name}"))).when(Situation::NoFault);
     // A missing account would be denied everything.
     if !exists(ctx, namespace, name).await? {
-        let (property, expected, found) = ("ServiceAccount".to_owned(), "to exist".to_owned(), "nothing".to_owned());
-        let differences = vec![PropertyDifference { property: property.clone(), expected, found }];
+        let property = "ServiceAccount".to_owned();
+        let differences = vec![PropertyDifference::missing(property.clone())];
         return Ok(check.broken(Finding::Conformance { properties: vec![property], differences }));
     }
     let known = ctx.deployment().contract.prerequisites.namespaces.iter().map(|known| known.as_str());

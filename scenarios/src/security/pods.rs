@@ -312,10 +312,8 @@ mod tests {
     #[test]
     fn promise_holds_only_if_every_container_was_inspected() {
         let check = Check::new("security.pods", names::CONFINEMENT, "p");
-        let (property, expected, found) = ("user".to_owned(), "999".to_owned(), "0".to_owned());
-        let seen = Comparison { properties: vec![property.clone()], differences: vec![] };
-        let differs =
-            Comparison { differences: vec![PropertyDifference { property, expected, found }], ..seen.clone() };
+        let seen = Comparison { properties: vec!["user".to_owned()], differences: vec![] };
+        let differs = Comparison { differences: vec![PropertyDifference::new("user", "999", "0")], ..seen.clone() };
         let all = BTreeMap::new();
         let unseen = BTreeMap::from([("proxy of web-0".to_owned(), "no answer".to_owned())]);
         for (compared, unseen, outcome) in [

@@ -12,7 +12,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{NotObserved, PropertyDifference, Unserved};
+use gauntlet_core::finding::{NotObserved, PropertyDifference, PropertyValue, Unserved};
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
@@ -145,8 +145,8 @@ async fn ask(
 #[derive(Debug, PartialEq, Eq)]
 enum Evaluation {
     AsPromised,
-    /// What was expected, and what was found.
-    Different(&'static str, String),
+    /// A valid token was refused or another request was served, with this status.
+    Different(u16),
     /// Inconclusive, with the reason.
     Inconclusive(Unserved),
 }
@@ -154,14 +154,12 @@ enum Evaluation {
 fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
     let (mut properties, mut requests) = (BTreeSet::new(), BTreeMap::new());
     // Each difference, with the pods that show it.
-    let mut found: BTreeMap<(String, &str, String), Vec<&str>> = BTreeMap::new();
+    let mut found: BTreeMap<(String, u16), Vec<String>> = BTreeMap::new();
     for one in asked {
         let property = format!("requests for {} {}", one.path, shown(one.shown));
         match seen(one, serves_valid_token(one, asked)) {
             Evaluation::AsPromised => {}
-            Evaluation::Different(expected, what) => {
-                found.entry((property.clone(), expected, what)).or_default().push(&one.pod);
-            }
+            Evaluation::Different(status) => found.entry((property.clone(), status)).or_default().push(one.pod.clone()),
             Evaluation::Inconclusive(why) => {
                 requests.insert(format!("{property} to {}", one.pod), why);
                 continue;
@@ -170,16 +168,21 @@ fn judge(check: &Check, asked: &[Exchange]) -> CheckResult {
         properties.insert(property);
     }
     let properties: Vec<String> = properties.into_iter().collect();
-    let differences = found.into_iter().map(|((property, expected, what), pods)| PropertyDifference {
-        property,
-        expected: expected.to_owned(),
-        found: format!("{what} by {}", pods.join(", ")),
-    });
+    let differences = found.into_iter().map(|((property, status), pods)| difference(property, status, pods));
     let differences: Vec<PropertyDifference> = differences.collect();
     match (differences.is_empty(), requests.is_empty() && !properties.is_empty()) {
         (false, _) => check.broken(Finding::Conformance { properties, differences }),
         (true, true) => check.held(Finding::Conformance { properties, differences }),
         (true, false) => check.unknown(Finding::not_observed(NotObserved::NotServed { requests })),
+    }
+}
+
+/// The difference for pods that responded with a status that is not as promised.
+fn difference(property: String, status: u16, pods: Vec<String>) -> PropertyDifference {
+    if is_refusal(status) {
+        PropertyDifference::new(property, PropertyValue::SERVED, PropertyValue::Refused { status: Some(status), pods })
+    } else {
+        PropertyDifference::new(property, PropertyValue::REFUSED, PropertyValue::Served { status: Some(status), pods })
     }
 }
 
@@ -214,12 +217,8 @@ fn seen(one: &Exchange, serves_valid_token: bool) -> Evaluation {
         Ok(status) if *status >= 500 || *status == 429 => {
             Evaluation::Inconclusive(Unserved::Status { status: *status })
         }
-        Ok(status) if is_valid && is_refusal(*status) => {
-            Evaluation::Different("served", format!("refused with status {status}"))
-        }
-        Ok(status) if !is_valid && !is_refusal(*status) => {
-            Evaluation::Different("refused", format!("served with status {status}"))
-        }
+        Ok(status) if is_valid && is_refusal(*status) => Evaluation::Different(*status),
+        Ok(status) if !is_valid && !is_refusal(*status) => Evaluation::Different(*status),
         Ok(status) if !serves_valid_token => Evaluation::Inconclusive(Unserved::WithoutControl { status: *status }),
         Ok(_) => Evaluation::AsPromised,
     }
@@ -269,7 +268,10 @@ mod tests {
     fn pods_that_serve_without_a_token_are_named() {
         let all = ["a", "b", "c"].map(|pod| asked(pod, None, Ok(if pod == "a" { 401 } else { 200 })));
         let Finding::Conformance { differences, .. } = judge(&check(), &all).finding else { panic!("no differences") };
-        let found: Vec<(&str, &str)> = differences.iter().map(|it| (&*it.property, &*it.found)).collect();
-        assert_eq!(found, [("requests for / without a token", "served with status 200 by b, c")]);
+        let served = PropertyValue::Served { status: Some(200), pods: vec!["b".to_owned(), "c".to_owned()] };
+        assert_eq!(
+            differences,
+            [PropertyDifference::new("requests for / without a token", PropertyValue::REFUSED, served)]
+        );
     }
 }

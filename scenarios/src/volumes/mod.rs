@@ -112,11 +112,11 @@ async fn claims(ctx: &ScenarioContext, promised: &VolumePromise) -> Result<Vec<P
 fn missing(patterns: &[&str], claims: &[PersistentVolumeClaim]) -> Vec<PropertyDifference> {
     let is_there = |name: &&&str| claims.iter().any(|claim| pattern::matches(name, &claim.name_any()));
     let missing = patterns.iter().filter(|name| !is_there(name));
-    missing.map(|name| difference(format!("PersistentVolumeClaim {name}"), "to exist", "nothing")).collect()
+    missing.map(|name| PropertyDifference::missing(format!("PersistentVolumeClaim {name}"))).collect()
 }
 
 fn difference(property: String, expected: &str, found: &str) -> PropertyDifference {
-    PropertyDifference { property, expected: expected.to_owned(), found: found.to_owned() }
+    PropertyDifference::new(property, expected, found)
 }
 
 /// The broken result for differences that were found by inspection alone.

@@ -137,13 +137,14 @@ async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::finding::PropertyValue;
 
     #[test]
     fn only_the_retain_policy_counts_as_retained() {
         for (policy, found) in [("Retain", None), ("Delete", Some("Delete")), ("Recycle", Some("Recycle"))] {
             let volume = json!({"spec": {"persistentVolumeReclaimPolicy": policy}});
             let difference = other_policy("volume of db", &serde_json::from_value(volume).unwrap());
-            assert_eq!(difference.map(|difference| difference.found).as_deref(), found, "{policy}");
+            assert_eq!(difference.map(|difference| difference.found), found.map(PropertyValue::from), "{policy}");
         }
     }
 }

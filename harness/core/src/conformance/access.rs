@@ -4,6 +4,7 @@ use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use crate::duration::HumanDuration;
+use crate::finding::PropertyValue;
 use crate::manifests::{Manifest, list};
 use crate::pattern;
 use serde_json::Value;
@@ -39,7 +40,7 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     let is_host = |rule: &&Value| promised.host.as_deref().is_none_or(|host| rule["host"] == host);
     if let Some(host) = &promised.host {
-        comparison.expect("host", list(spec, "rules").any(|rule| is_host(&rule)), host, "no rule has it");
+        comparison.expect("host", list(spec, "rules").any(|rule| is_host(&rule)), host.as_str(), PropertyValue::Absent);
     }
     if let Some(secret) = &promised.tls {
         let mut tls = list(spec, "tls").filter_map(|entry| entry["secretName"].as_str());
@@ -50,13 +51,13 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
         let backend = paths.find(|path| path["path"] == route.path.as_str()).map(|path| &path["backend"]["service"]);
         let leads_there = backend.is_some_and(|backend| leads_to(context, found, backend, route));
         let expected = format!("{}:{}", route.workload.value, route.port.value);
-        let found = backend.map_or_else(|| "no route".to_owned(), |it| format!("{}:{}", it["name"], it["port"]));
-        comparison.expect(format!("route {}", route.path), leads_there, &expected, &found);
+        let found = PropertyValue::or_absent(backend.map(|it| format!("{}:{}", it["name"], it["port"])));
+        comparison.expect(format!("route {}", route.path), leads_there, expected, found);
     }
     for (annotation, value) in &promised.annotations {
         let found = found.object["metadata"]["annotations"][annotation].as_str();
         let is_there = found.is_some_and(|found| pattern::matches(value, found));
-        comparison.expect(annotation, is_there, value, found.unwrap_or("nothing"));
+        comparison.expect(annotation, is_there, value.as_str(), PropertyValue::or_absent(found));
     }
     comparison
 }
@@ -129,8 +130,8 @@ fn of_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
             target.and_then(|target| workload.port(target)) == Some(promised.port.value)
         })
     });
-    let expected = format!("a Service of {} with port {}", promised.workload.value, promised.port.value);
-    comparison.expect("selector", selected, &expected, "no such Service is selected");
+    let expected = PropertyValue::ServiceOf { workload: promised.workload.value.clone(), port: promised.port.value };
+    comparison.expect("selector", selected, expected, PropertyValue::NotSelected);
     comparison
 }
 

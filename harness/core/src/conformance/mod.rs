@@ -29,7 +29,7 @@ use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::model::Ref;
 use crate::contract::objective::Serving;
-use crate::finding::{Finding, PropertyDifference};
+use crate::finding::{Finding, PropertyDifference, PropertyValue};
 use crate::manifests::{Manifest, Manifests};
 use serde_json::Value;
 use std::fmt::Display;
@@ -106,12 +106,12 @@ impl Comparison {
     /// A comparison that reports a missing object.
     fn missing(what: impl Display) -> Self {
         let mut comparison = Self::default();
-        comparison.expect(what, false, "to exist", "nothing");
+        comparison.expect(what, false, PropertyValue::Present, PropertyValue::Absent);
         comparison
     }
 
     fn equal(&mut self, property: impl Display, expected: &str, found: Option<&str>) {
-        self.expect(property, found == Some(expected), expected, found.unwrap_or("nothing"));
+        self.expect(property, found == Some(expected), expected, PropertyValue::or_absent(found));
     }
 
     fn number(&mut self, property: impl Display, expected: u64, found: Option<u64>) {
@@ -122,14 +122,19 @@ impl Comparison {
     fn quantity(&mut self, property: impl Display, expected: &str, found: &Value) {
         let found = found.as_str().map(str::to_owned).or_else(|| found.as_f64().map(|number| number.to_string()));
         let is_same = found.as_deref().is_some_and(|found| quantity::is_same(expected, found));
-        self.expect(property, is_same, expected, found.as_deref().unwrap_or("nothing"));
+        self.expect(property, is_same, expected, PropertyValue::or_absent(found));
     }
 
-    fn expect(&mut self, property: impl Display, holds: bool, expected: &str, found: &str) {
+    fn expect(
+        &mut self,
+        property: impl Display,
+        holds: bool,
+        expected: impl Into<PropertyValue>,
+        found: impl Into<PropertyValue>,
+    ) {
         let property = property.to_string();
         if !holds {
-            let (expected, found) = (expected.to_owned(), found.to_owned());
-            self.differences.push(PropertyDifference { property: property.clone(), expected, found });
+            self.differences.push(PropertyDifference::new(property.clone(), expected, found));
         }
         self.properties.push(property);
     }

@@ -4,6 +4,7 @@
 use super::{Comparison, Context, quantity};
 use crate::check::{CheckResult, Subject};
 use crate::contract::policy::Nodes;
+use crate::finding::PropertyValue;
 use crate::manifests::list;
 use crate::manifests::workload::Workload;
 use serde_json::Value;
@@ -45,20 +46,22 @@ fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
         pods.extend((0..replicas).map(|_| (workload.name, requested(workload))));
     }
     let unschedulable = unschedulable(&pods, &vec![each; count as usize]);
-    let expected = format!("to fit on {count} nodes with {} CPUs and {}", promised.cpu.value, promised.memory.value);
-    let found = format!("insufficient capacity for {}", unschedulable.join(", "));
+    let (cpu, memory) = (promised.cpu.value.clone(), promised.memory.value.clone());
+    let expected = PropertyValue::FitsOnNodes { count, cpu, memory };
+    let found =
+        PropertyValue::Unschedulable { workloads: unschedulable.iter().map(|name| (*name).to_owned()).collect() };
     let mut comparison = Comparison::default();
-    comparison.expect("requests of all pods", unschedulable.is_empty(), &expected, &found);
+    comparison.expect("requests of all pods", unschedulable.is_empty(), expected, found);
     comparison
 }
 
 /// Checks that each claim fits on a node's local disk.
 fn claims_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let mut comparison = Comparison::default();
-    let expected = format!("at most {}, the disk of a node", promised.storage.value);
+    let expected = PropertyValue::FitsOnDisk { size: promised.storage.value.clone() };
     for (name, storage) in claims(context) {
         let fits = amount(storage) <= amount(&promised.storage);
-        comparison.expect(format!("claim {name}"), fits, &expected, storage);
+        comparison.expect(format!("claim {name}"), fits, expected.clone(), storage);
     }
     comparison
 }

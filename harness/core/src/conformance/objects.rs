@@ -3,6 +3,7 @@
 use super::{Comparison, Context, quantity};
 use crate::check::{CheckResult, Subject};
 use crate::contract::object::ObjectFields;
+use crate::finding::PropertyValue;
 use crate::manifests::Manifest;
 use crate::pattern;
 use serde_json::Value;
@@ -28,7 +29,7 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         let there = found.iter().filter(is_it);
         let there: Vec<&str> = there.map(|manifest| manifest.name()).collect();
         let mut comparison = Comparison::default();
-        comparison.expect(&promised.kind.value, there.is_empty(), "none", &there.join(", "));
+        comparison.expect(&promised.kind.value, there.is_empty(), PropertyValue::Empty, there.join(", "));
         return comparison;
     }
     if found.is_empty() {
@@ -43,7 +44,7 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         if !promised.lacks.is_null() {
             let expected = promised.lacks.to_string();
             let is_there = matches_expected(&promised.lacks, &manifest.object, false);
-            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", &expected);
+            comparison.expect(format!("{place}forbidden fields"), !is_there, PropertyValue::Empty, expected);
         }
     }
     comparison
@@ -65,12 +66,8 @@ impl Fields<'_> {
             }
         } else if !expected.is_null() {
             let holds = matches_expected(expected, found, complete);
-            self.comparison.expect(
-                format!("{}{path}", self.place),
-                holds,
-                &format_value(expected),
-                &format_value(&part(expected, found)),
-            );
+            let found = PropertyValue::or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
+            self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
         }
     }
 }
@@ -78,7 +75,6 @@ impl Fields<'_> {
 /// Formats a value with spaces, so that reports can truncate it between words.
 fn format_value(value: &Value) -> String {
     match value {
-        Value::Null => "nothing".to_owned(),
         Value::String(text) => text.clone(),
         other => other.to_string().replace(",\"", ", \"").replace("\":", "\": "),
     }

@@ -5,6 +5,7 @@ use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::contract::Deployment;
 use crate::contract::prerequisites::SecretValue;
+use crate::finding::PropertyValue;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
 use crate::redact::plain;
@@ -63,5 +64,5 @@ fn of_entries(map: &Manifest, is_key: plain::IsKey<'_>) -> Comparison {
 }
 
 fn expect_no_secret(comparison: &mut Comparison, place: String, is_exposed: bool) {
-    comparison.expect(place, !is_exposed, "a reference to a Secret", "in plain text");
+    comparison.expect(place, !is_exposed, PropertyValue::SecretReference, PropertyValue::PlainText);
 }

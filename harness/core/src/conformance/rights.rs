@@ -6,7 +6,7 @@ use crate::manifests::{Manifest, Manifests, rights};
 pub fn of(manifests: &Manifests<'_>, namespace: &str, account: &str) -> Vec<String> {
     let role = |binding: &Manifest| {
         let role = binding.object["roleRef"]["name"].as_str().unwrap_or_default();
-        format!("{role} by {} {}", binding.kind(), binding.name())
+        format!("{role} ({} {})", binding.kind(), binding.name())
     };
     rights::bindings(manifests, namespace, account).into_iter().map(role).collect()
 }
@@ -34,7 +34,7 @@ mod tests {
                 "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [subject],
             })]);
             let found = of(&Manifests::of(&objects), "shop", "web");
-            let expected: &[&str] = if expected { &["cluster-admin by ClusterRoleBinding all"] } else { &[] };
+            let expected: &[&str] = if expected { &["cluster-admin (ClusterRoleBinding all)"] } else { &[] };
             assert_eq!(found, expected, "{:?}", objects[0].object["subjects"]);
         }
     }

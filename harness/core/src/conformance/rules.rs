@@ -3,6 +3,7 @@
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
+use crate::finding::PropertyValue;
 use crate::manifests::list;
 use crate::proposal::pods;
 use serde_json::Value;
@@ -42,11 +43,11 @@ fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
     let allowed = &found["spec"][property];
     let replicas = context.manifests.workloads.iter().find(|it| it.name == promised.workload.value);
     let pods = replicas.and_then(|workload| pods(allowed, workload.replicas())).or(allowed.as_u64());
-    comparison.expect(property, pods == Some(expected.into()), &expected.to_string(), &allowed.to_string());
+    comparison.expect(property, pods == Some(expected.into()), expected.to_string(), allowed.to_string());
     let mut selected = context.manifests.selected(namespace, &found["spec"]["selector"]);
     let is_selected = selected.any(|it| it.name == promised.workload.value);
-    let selects = format!("pods of {}", promised.workload.value);
-    comparison.expect("selector", is_selected, &selects, "it selects none of them");
+    let selects = PropertyValue::PodsOf { workload: promised.workload.value.clone() };
+    comparison.expect("selector", is_selected, selects, PropertyValue::NotSelected);
     comparison
 }
 

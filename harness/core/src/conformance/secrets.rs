@@ -3,6 +3,7 @@
 
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
+use crate::finding::PropertyValue;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
@@ -40,20 +41,21 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
         .of_kind("Ingress")
         .any(|ingress| crate::manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name));
     let mut comparison = Comparison::default();
-    comparison.expect("use", by_ingress || !asked.is_empty(), "by a pod or an ingress", "nothing uses it");
+    let kinds = ["pod", "Ingress"].map(str::to_owned).to_vec();
+    comparison.expect("use", by_ingress || !asked.is_empty(), PropertyValue::UsedBy { kinds }, PropertyValue::Unused);
     for key in asked.into_iter().flatten() {
         comparison.expect(
             format!("key {key}"),
             listing.keys.contains(key),
-            "to be listed",
-            "referenced by a pod but not listed",
+            PropertyValue::Listed,
+            PropertyValue::NotListed,
         );
     }
     if listing.is_required {
         let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
         let without = pods.filter(|workload| workload.optional_secrets().any(|used| used.name == name));
         let without: Vec<&str> = without.map(|workload| workload.name).collect();
-        comparison.expect("pods that start without it", without.is_empty(), "none", &without.join(", "));
+        comparison.expect("pods that start without it", without.is_empty(), PropertyValue::Empty, without.join(", "));
     }
     comparison
 }

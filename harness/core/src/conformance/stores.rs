@@ -90,7 +90,7 @@ fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<C
         let value =
             value.map(str::to_owned).or_else(|| is_known(found, &configured).then(|| setting.server_default()))?;
         let mut comparison = Comparison::default();
-        comparison.expect(setting.name, setting.is_met_by(&value), &setting.expected, &value);
+        comparison.expect(setting.name, setting.is_met_by(&value), setting.expected.as_str(), value);
         context.result(setting.check, Subject::workload(found.name), setting.promise, comparison)
     });
     results.collect()

@@ -45,7 +45,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "ServiceMonitor/cordum-redis",
             "/metadata/namespace",
             json!("monitoring"),
-            "monitoring scraped cordum-redis: selector is no such Service",
+            "monitoring scraped cordum-redis: selector is NotSelected",
         ),
         (
             "ConfigMap/cordum-redis-config",
@@ -69,7 +69,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "ConfigMap/cordum-pools",
             "/data/pools.yaml",
             json!("API_KEY: opensesame\n"),
-            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is in plain text",
+            "secrets secret-values ConfigMap cordum-pools: entry pools.yaml is PlainText",
         ),
         (gateway, "/spec/replicas", json!(1), "replicas replicas cordum-api-gateway: replicas is"),
         (
@@ -94,7 +94,7 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             gateway,
             "/spec/template/spec/automountServiceAccountToken",
             json!(true),
-            "security.hardened security cordum-api-gateway: API token is mounted",
+            "security.hardened security cordum-api-gateway: API token is Mounted",
         ),
         (
             "ResourceQuota/cordum-quota",
@@ -151,7 +151,7 @@ fn unlisted_workloads_must_meet_the_security_context() {
     objects.push(
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "helper", "namespace": "cordum"}, "spec": pod}),
     );
-    let expected = "security.token security helper: runAsNonRoot of main is nothing, promised true";
+    let expected = "security.token security helper: runAsNonRoot of main is Absent, promised true";
     assert_eq!(broken(&objects), [expected]);
 }
 
@@ -161,8 +161,8 @@ fn an_account_that_needs_no_api_has_no_roles() {
     objects.push(json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
         "metadata": {"name": "all"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
         "subjects": [{"kind": "ServiceAccount", "name": "cordum", "namespace": "cordum"}]}));
-    let expected = "security.hardened security cordum-scheduler: roles of its ServiceAccount is cluster-admin by \
-                    ClusterRoleBinding all, promised none";
+    let expected = "security.hardened security cordum-scheduler: roles of its ServiceAccount is cluster-admin \
+                    (ClusterRoleBinding all), promised Empty";
     assert!(broken(&objects).iter().any(|one| one == expected), "{:#?}", broken(&objects));
 }
 
@@ -174,7 +174,7 @@ fn required_secret_must_not_be_optional() {
     let env = dashboard.unwrap().pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
-    let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised none";
+    let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised Empty";
     assert_eq!(broken(&objects), [expected]);
 }
 
@@ -191,7 +191,7 @@ fn a_workload_of_another_kind_or_none_is_found() {
     objects.retain(|object| object["metadata"]["name"] != "cordum-dashboard");
     assert!(
         broken(&objects)
-            .contains(&"inventory workload cordum-dashboard: Deployment is nothing, promised to exist".to_owned())
+            .contains(&"inventory workload cordum-dashboard: Deployment is Absent, promised Present".to_owned())
     );
 }
 
@@ -207,7 +207,9 @@ fn workload_of_other_overlays_must_be_absent() {
         objects.push(added);
         broken(&objects)
     };
-    let expected = "inventory workload nats: Deployment is in production, promised only in base and local";
+    let found = PropertyValue::InOverlay { overlay: "production".to_owned() };
+    let promised = PropertyValue::OnlyInOverlays { overlays: vec!["base".to_owned(), "local".to_owned()] };
+    let expected = format!("inventory workload nats: Deployment is {found}, promised {promised}");
     assert_eq!(with("Deployment", "cordum"), [expected]);
     // Another workload with the same name is not the contract's.
     assert!(!with("Deployment", "other").iter().any(|one| one.starts_with("inventory")));
@@ -234,6 +236,6 @@ fn misfits_are_found_without_a_promise() {
     assert_eq!(found(&|set| set["spec"]["replicas"] = 3.into()), ["cordum-redis replicas: 3 for 6"]);
     assert_eq!(
         found(&|set| set["metadata"]["name"] = "other".into()),
-        ["cordum-redis StatefulSet: nothing for to exist"]
+        ["cordum-redis StatefulSet: Absent for Present"]
     );
 }

@@ -5,7 +5,7 @@ use crate::check::{Check, CheckResult, Situation, Subject};
 use crate::contract::Deployment;
 use crate::contract::workload::{Probe, Security, Workload};
 use crate::expectation;
-use crate::finding::{Finding, PropertyDifference};
+use crate::finding::{Finding, PropertyDifference, PropertyValue};
 use crate::manifests::{list, workload::Workload as Found};
 use serde_json::{Value, json};
 
@@ -30,10 +30,10 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
         };
         let mut elsewhere = deployment.contract.workloads.iter().filter(is_it);
         let Some(listed) = elsewhere.find(|it| it.kind.as_str() == found.kind && is_promised(it)) else { continue };
-        let overlays: Vec<&str> = listed.overlays.iter().map(|overlay| overlay.as_str()).collect();
-        let (expected, is) = (format!("only in {}", overlays.join(" and ")), format!("in {}", deployment.overlay_name));
+        let overlays = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
+        let deployed = PropertyValue::InOverlay { overlay: deployment.overlay_name.to_owned() };
         let mut comparison = Comparison::default();
-        comparison.expect(found.kind, false, &expected, &is);
+        comparison.expect(found.kind, false, PropertyValue::OnlyInOverlays { overlays }, deployed);
         results.extend(context.result("workload", Subject::workload(found.name), listed.promise.as_ref(), comparison));
     }
     results
@@ -167,8 +167,8 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
     for port in &promised.ports {
         let number = port.port.value;
         let is_there = ports.iter().any(|(_, known)| *known == number);
-        let nowhere = "not used by any container, probe or Service";
-        comparison.expect(format!("port {number}"), is_there, "to be a port of its pods", nowhere);
+        let kinds = ["container", "probe", "Service"].map(str::to_owned).to_vec();
+        comparison.expect(format!("port {number}"), is_there, PropertyValue::UsedBy { kinds }, PropertyValue::Unused);
     }
     let main = main_container(promised, found);
     if let Some(probe) = &promised.probe {
@@ -178,7 +178,7 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
             Probe::Grpc { port } => json!({"grpc": {"port": port}}),
         };
         let found = found.readiness(main);
-        comparison.expect("readiness probe", found == promised, &promised.to_string(), &found.to_string());
+        comparison.expect("readiness probe", found == promised, promised.to_string(), found.to_string());
     }
     if let Some(resources) = &promised.resources {
         let found = &main["resources"];
@@ -193,14 +193,15 @@ fn inventory(context: &Context<'_>, promised: &Workload, found: &Found<'_>) -> C
     }
     if let Some(service) = &promised.service {
         let leads_here = context.manifests.services(found).any(|manifest| manifest.name() == service);
-        comparison.expect(format!("Service {service}"), leads_here, "to select its pods", "it does not");
+        let expected = PropertyValue::PodsOf { workload: found.name.to_owned() };
+        comparison.expect(format!("Service {service}"), leads_here, expected, PropertyValue::NotSelected);
     }
     if let Some(storage) = &promised.storage {
         let claims = &found.manifest.object["spec"]["volumeClaimTemplates"];
         comparison.quantity("storage", storage, &claims[0]["spec"]["resources"]["requests"]["storage"]);
     }
     if context.deployment.is_spread(promised) {
-        comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", "not configured");
+        comparison.expect("spread over nodes", is_spread(found), PropertyValue::AntiAffinity, PropertyValue::Absent);
     }
     comparison
 }
@@ -242,8 +243,8 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
             comparison.expect(
                 format!("{key} of {name}"),
                 found == Some(expected),
-                &expected.to_string(),
-                &value_or_nothing(found),
+                expected.to_string(),
+                PropertyValue::or_absent(found),
             );
         };
         if promised.run_as_non_root {
@@ -258,7 +259,12 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
         for (key, id) in [("runAsUser", promised.run_as_user), ("runAsGroup", promised.run_as_group)] {
             let Some(id) = id else { continue };
             let found = setting(key).as_i64();
-            comparison.expect(format!("{key} of {name}"), found == Some(id), &id.to_string(), &value_or_nothing(found));
+            comparison.expect(
+                format!("{key} of {name}"),
+                found == Some(id),
+                id.to_string(),
+                PropertyValue::or_absent(found),
+            );
         }
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
@@ -266,12 +272,13 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
         for capability in &promised.drop_capabilities {
             let mut dropped = list(&container["securityContext"]["capabilities"], "drop").filter_map(Value::as_str);
             let is_dropped = dropped.any(|it| it == capability || it == "ALL");
-            comparison.expect(format!("capability {capability} of {name}"), is_dropped, "to be dropped", "it is kept");
+            let property = format!("capability {capability} of {name}");
+            comparison.expect(property, is_dropped, PropertyValue::NotAllowed, PropertyValue::Allowed);
         }
     }
     if let Some(group) = promised.fs_group {
         let found = of_pod["fsGroup"].as_i64();
-        comparison.expect("fsGroup", found == Some(group), &group.to_string(), &value_or_nothing(found));
+        comparison.expect("fsGroup", found == Some(group), group.to_string(), PropertyValue::or_absent(found));
     }
     if let Some(account) = &promised.service_account {
         comparison.equal("ServiceAccount", account, pod["serviceAccountName"].as_str());
@@ -288,17 +295,13 @@ fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Sec
     let of_account = context.object("ServiceAccount", found.namespace, account);
     let mounts = pod["automountServiceAccountToken"].as_bool();
     let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
-    comparison.expect("API token", mounts == promised.api_token, &mounted(promised.api_token), &mounted(mounts));
+    comparison.expect("API token", mounts == promised.api_token, mounted(promised.api_token), mounted(mounts));
     if !promised.api_token {
         let roles = rights::of(context.manifests, found.namespace, account);
-        comparison.expect("roles of its ServiceAccount", roles.is_empty(), "none", &roles.join(", "));
+        comparison.expect("roles of its ServiceAccount", roles.is_empty(), PropertyValue::Empty, roles.join(", "));
     }
 }
 
-fn mounted(is_mounted: bool) -> String {
-    if is_mounted { "mounted" } else { "not mounted" }.to_owned()
-}
-
-fn value_or_nothing<T: ToString>(found: Option<T>) -> String {
-    found.map_or_else(|| "nothing".to_owned(), |found| found.to_string())
+fn mounted(is_mounted: bool) -> PropertyValue {
+    if is_mounted { PropertyValue::Mounted { path: None } } else { PropertyValue::NotMounted }
 }

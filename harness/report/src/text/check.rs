@@ -6,7 +6,7 @@ use super::jobs;
 use super::mistake::{by_object, limited_use, mistake, silent_routes};
 use super::not_observed::{not_observed, overloaded};
 use super::words::{count, is, list, milliseconds, number, plural, seconds, seconds_beside};
-use super::{backup, matrix, startup};
+use super::{backup, matrix, property, startup};
 use gauntlet_core::checkers::Anomalies;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::{AlertState, Allowed, Finding, NameNotCovered, PropertyDifference};
@@ -486,10 +486,7 @@ pub(super) fn conformance(properties: &[String], differences: &[PropertyDifferen
     if differences.is_empty() {
         return list(properties);
     }
-    let differences = differences
-        .iter()
-        .map(|PropertyDifference { property, expected, found }| format!("{property}: {found}, promised {expected}"));
-    differences.collect::<Vec<String>>().join("; ")
+    differences.iter().map(property::difference).collect::<Vec<String>>().join("; ")
 }
 
 fn allowed(limit_us: Option<u64>) -> String {

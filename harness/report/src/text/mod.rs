@@ -16,6 +16,7 @@
 //! - [`ingress`]: differences between an Ingress and its observed behaviour
 //! - [`not_observed`]: why a check could not be judged
 //! - [`promise`]: results of promises, and why some were not judged
+//! - [`property`]: properties that are not as promised
 //! - [`remark`]: how a system was deployed, and what was not judged
 //! - [`startup`]: why a workload does not start
 //! - [`volume`]: volumes that do not behave as promised
@@ -35,6 +36,7 @@ pub mod mistake;
 pub mod not_observed;
 pub mod promise;
 pub mod proof;
+pub mod property;
 pub mod remark;
 pub mod startup;
 pub mod summary;

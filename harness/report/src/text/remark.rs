@@ -1,6 +1,6 @@
 //! Text for the remarks of a run.
 
-use super::check::conformance;
+use super::property::difference;
 use gauntlet_core::finding::PropertyDifference;
 use gauntlet_core::remark::{ClassKind, JobSidecar, Remark, UntestedRoute};
 use std::collections::BTreeMap;
@@ -167,8 +167,7 @@ fn shortage(cpus: Option<u64>, memory_gib: Option<u64>) -> String {
 }
 
 fn misfits(differences: &[(String, PropertyDifference)]) -> String {
-    let each =
-        differences.iter().map(|(name, one)| format!("{name} ({})", conformance(&[], std::slice::from_ref(one))));
+    let each = differences.iter().map(|(name, one)| format!("{name} ({})", difference(one)));
     format!("the overlay does not match the contract: {}", each.collect::<Vec<String>>().join(", "))
 }
 

@@ -2,7 +2,7 @@
 
 use super::Asked;
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
-use gauntlet_core::finding::{NameNotCovered, NotObserved, PropertyDifference};
+use gauntlet_core::finding::{NameNotCovered, NotObserved, PropertyDifference, PropertyValue};
 use gauntlet_core::{Check, CheckResult, Finding};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,12 +64,12 @@ enum Seen {
 fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool) -> CheckResult {
     let (mut properties, mut unseen) = (BTreeSet::new(), BTreeMap::new());
     // Each difference, with the pods that show it.
-    let mut found: BTreeMap<(String, Difference), Vec<&str>> = BTreeMap::new();
+    let mut found: BTreeMap<(String, Difference), Vec<String>> = BTreeMap::new();
     for one in asked.iter().filter(|one| one.question.name.is_none() && concerns(one.question.credentials)) {
         let property = property(one);
         match seen(one, serves_right_certificate(one, asked)) {
             Seen::AsPromised => {}
-            Seen::Different(what) => found.entry((property.clone(), what)).or_default().push(&one.pod),
+            Seen::Different(what) => found.entry((property.clone(), what)).or_default().push(one.pod.clone()),
             Seen::Nothing(why) => {
                 unseen.insert(format!("{property} of {}", one.pod), why);
                 continue;
@@ -79,7 +79,7 @@ fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool)
     }
     let properties: Vec<String> = properties.into_iter().collect();
     let differences: Vec<PropertyDifference> =
-        found.into_iter().map(|((property, difference), pods)| describe(property, &difference, &pods)).collect();
+        found.into_iter().map(|((property, difference), pods)| describe(property, difference, pods)).collect();
     match (differences.is_empty(), unseen.is_empty() && !properties.is_empty()) {
         (false, _) => check.broken(Finding::Conformance { properties, differences }),
         (true, true) => check.held(Finding::Conformance { properties, differences }),
@@ -123,15 +123,12 @@ fn property(one: &Asked) -> String {
     format!("{who} on port {}", one.question.port)
 }
 
-fn describe(property: String, difference: &Difference, pods: &[&str]) -> PropertyDifference {
-    let pods = pods.join(", ");
+fn describe(property: String, difference: Difference, pods: Vec<String>) -> PropertyDifference {
     let (expected, found) = match difference {
-        Difference::Served => ("refused", format!("served by {pods}")),
-        Difference::NotTrusted(why) => {
-            ("valid and signed by the authority that clients know", format!("{why} ({pods})"))
-        }
+        Difference::Served => (PropertyValue::REFUSED, PropertyValue::Served { status: None, pods }),
+        Difference::NotTrusted(message) => (PropertyValue::Trusted, PropertyValue::NotTrusted { message, pods }),
     };
-    PropertyDifference { property, expected: expected.to_owned(), found }
+    PropertyDifference { property, expected, found }
 }
 
 #[cfg(test)]
@@ -225,7 +222,8 @@ mod tests {
         };
         assert_eq!(differences.len(), 1);
         assert_eq!(differences[0].property, "clients without TLS on port 1");
-        assert_eq!(differences[0].found, "served by b, c");
+        let pods = vec!["b".to_owned(), "c".to_owned()];
+        assert_eq!(differences[0].found, PropertyValue::Served { status: None, pods });
     }
 
     #[test]
