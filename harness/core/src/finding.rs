@@ -5,8 +5,7 @@
 //! - The last observed state of a wait, in Gauntlet's words: every `last_seen`, [`StartupCause::NotReady`] and
 //!   [`NotObserved::SymptomBefore`].
 //! - Names of compared properties, which are labels such as `clients without TLS on port 4222`, and their values as a
-//!   manifest, a contract or a store has them: [`PropertyValue::Literal`].
-//! - The values of [`Finding::Value`]. Some are English phrases.
+//!   manifest, a contract or a store has them: [`PropertyValue::Literal`] and [`Finding::Value`].
 //! - Labels of what was examined, such as a request, a container, a file with its size or a step of a restore.
 //! - What older versions recorded.
 //!

@@ -33,12 +33,12 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 }
 
 fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
-    let mut ingresses = context.manifests.of_kind("Ingress");
-    let Some(found) = ingresses.find(|ingress| ingress.name() == promised.name.value) else {
-        return Comparison::missing("Ingress");
-    };
-    let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     let is_host = |rule: &&Value| promised.host.as_deref().is_none_or(|host| rule["host"] == host);
+    let named = || context.manifests.of_kind("Ingress").filter(|ingress| ingress.name() == promised.name.value);
+    // The host selects among Ingresses of one name in several namespaces.
+    let for_host = named().find(|ingress| list(&ingress.object["spec"], "rules").any(|rule| is_host(&rule)));
+    let Some(found) = for_host.or_else(|| named().next()) else { return Comparison::missing("Ingress") };
+    let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     if let Some(host) = &promised.host {
         comparison.expect("host", list(spec, "rules").any(|rule| is_host(&rule)), host.as_str(), PropertyValue::Absent);
     }

@@ -239,3 +239,10 @@ fn misfits_are_found_without_a_promise() {
         ["cordum-redis StatefulSet: Absent for Present"]
     );
 }
+
+#[test]
+fn the_host_selects_among_ingresses_of_one_name() {
+    let spec = json!({"rules": [{"host": "other.example"}]});
+    let other = json!({"kind": "Ingress", "metadata": {"name": "cordum", "namespace": "a"}, "spec": spec});
+    assert_eq!(broken(&[vec![other], objects()].concat()), [""; 0]);
+}
