@@ -29,7 +29,7 @@ use scenarios::replacement::overlay_before;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
 /// The fixed date of all tests, so that a contract's accepted failures do not expire.
@@ -58,7 +58,7 @@ fn main() -> std::process::ExitCode {
     let mut arguments = Arguments::from_args();
     let asked_for_all = arguments.include_ignored || arguments.ignored;
     let is_filtered = arguments.filter.is_some();
-    // Short parts of most systems mostly wait: on two processors, two of them run beside the one that needs a processor.
+    // Short parts of most systems mostly wait, so one more of them runs than there are processors.
     let further = usize::from(!asked_for_all && !is_filtered);
     let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
     let unable = prepare().err().map(|error| error.to_string());
@@ -73,9 +73,12 @@ fn main() -> std::process::ExitCode {
             "SKIPPED: long scenarios, mutants and ineffective faults take hours; add `-- --include-ignored` to run them"
         );
     }
-    let processors = Arc::new(Semaphore::new(clusters_at_once(true).min(threads)));
-    let of_parts =
-        parts::ALL.iter().map(|part| part_trial(part, processors.clone()).with_ignored_flag(!part.is_short()));
+    let capacity = Arc::new(Capacity {
+        processors: Semaphore::new(clusters_at_once(true).min(threads)),
+        threads: Semaphore::new(threads),
+        further: further.min(threads.saturating_sub(1)),
+    });
+    let of_parts = parts::ALL.iter().map(|part| part_trial(part, capacity.clone()).with_ignored_flag(!part.is_short()));
     let of_scenarios = trials().into_iter().map(|trial| {
         let ignored = !runs_by_default(trial.name(), is_filtered);
         trial.with_ignored_flag(ignored)
@@ -134,10 +137,27 @@ fn parts_are_complete() -> Result<(), Failed> {
     }
 }
 
-/// The test for a part. If the part needs a processor to itself, it waits for one of `processors`.
-fn part_trial(part: &'static Part, processors: Arc<Semaphore>) -> Trial {
+/// Limits which parts run at the same time.
+struct Capacity {
+    processors: Semaphore,
+    threads: Semaphore,
+    /// How many of the threads exceed the processors.
+    further: usize,
+}
+
+impl Capacity {
+    /// A part that needs a processor also takes the further threads: beside two other clusters on two processors, its
+    /// failovers miss their deadlines.
+    async fn reserve(&self, part: &Part) -> Result<[SemaphorePermit<'_>; 2], Failed> {
+        let (processors, threads) = if part.needs_a_processor() { (1, 1 + self.further) } else { (0, 1) };
+        Ok([self.processors.acquire_many(processors).await?, self.threads.acquire_many(threads.try_into()?).await?])
+    }
+}
+
+/// The test for a part, which waits until there is capacity for it.
+fn part_trial(part: &'static Part, capacity: Arc<Capacity>) -> Trial {
     Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
-        let _processor = futures::executor::block_on(processors.acquire_many(part.needs_a_processor().into()))?;
+        let _reserved = futures::executor::block_on(capacity.reserve(part))?;
         let overlay = systems::load(part.system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
         let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
         let case = Case { system, overlay, mutant: None };
