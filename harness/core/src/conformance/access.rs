@@ -40,7 +40,9 @@ fn of_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     let Some(found) = for_host.or_else(|| named().next()) else { return Comparison::missing("Ingress") };
     let (spec, mut comparison) = (&found.object["spec"], Comparison::default());
     if let Some(host) = &promised.host {
-        comparison.expect("host", list(spec, "rules").any(|rule| is_host(&rule)), host.as_str(), PropertyValue::Absent);
+        let hosts: Vec<&str> = list(spec, "rules").filter_map(|rule| rule["host"].as_str()).collect();
+        let listed = PropertyValue::or_absent((!hosts.is_empty()).then(|| hosts.join(", ")));
+        comparison.expect("host", hosts.contains(&host.as_str()), host.as_str(), listed);
     }
     if let Some(secret) = &promised.tls {
         let mut tls = list(spec, "tls").filter_map(|entry| entry["secretName"].as_str());

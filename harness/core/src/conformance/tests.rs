@@ -42,6 +42,12 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "scaling autoscaler cordum-api-gateway: scaleTargetRef.kind is StatefulSet, promised Deployment",
         ),
         (
+            "Ingress/cordum",
+            "/spec/rules/0/host",
+            json!("a.example"),
+            "ingress.production ingress cordum: host is a.example, promised cordum.example.com",
+        ),
+        (
             "ServiceMonitor/cordum-redis",
             "/metadata/namespace",
             json!("monitoring"),
