@@ -7,10 +7,6 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-/// Prefixes of the labels of service discovery that `discovery` does not model.
-const NOT_MODELLED: [&str; 3] =
-    ["__meta_kubernetes_node_", "__meta_kubernetes_namespace_", "__meta_kubernetes_endpointslice_"];
-
 /// Labels that the operator sets for every monitor.
 const STANDARD: [&str; 6] = ["job", "namespace", "service", "pod", "container", "endpoint"];
 
@@ -41,35 +37,59 @@ pub struct Rules {
 #[derive(Debug)]
 pub struct LeftOut {
     pub label: String,
-    /// Whether it may drop a target or change its URL.
-    pub changes_scrape: bool,
+    pub changes: Changes,
+}
+
+/// What a rule may change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Changes {
+    /// Which targets are scraped.
+    Targets,
+    /// The URL of a target.
+    Url,
+    /// Only labels or samples.
+    Series,
+}
+
+/// Prefixes of the labels that service discovery may give this monitor's targets and that `discovery` does not model.
+/// Any other label that it does not model is empty for a real Prometheus too.
+fn not_modelled(monitor: &Value) -> Vec<&'static str> {
+    let attached = &monitor["spec"]["attachMetadata"];
+    let families = [
+        ("__meta_kubernetes_node_", attached["node"] == true),
+        ("__meta_kubernetes_namespace_", attached["namespace"] == true),
+        ("__meta_kubernetes_endpointslice_", monitor["kind"] == "ServiceMonitor"),
+    ];
+    families.into_iter().filter_map(|(prefix, may_be_set)| may_be_set.then_some(prefix)).collect()
 }
 
 /// Converts the rules of an endpoint. Leaves out those that read a label that is not modelled, and those that read what
 /// such a rule writes.
-pub fn rules(endpoint: &Value) -> Rules {
-    let mut rules = Rules::default();
+pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
+    let (mut rules, not_modelled) = (Rules::default(), not_modelled(monitor));
     let (mut written, mut is_mapped) = (BTreeSet::<&str>::new(), false);
+    // A `labelmap` that was left out may have written any of these.
+    let may_be_mapped = |label: &str| !label.starts_with("__") && !STANDARD.contains(&label);
     for rule in list(endpoint, "relabelings") {
         let is_unknown = |label: &&str| {
-            // A `labelmap` that was left out may have written any other label.
-            let may_be_mapped = is_mapped && !label.starts_with("__") && !STANDARD.contains(label);
-            may_be_mapped || written.contains(*label) || NOT_MODELLED.iter().any(|prefix| label.contains(prefix))
+            let is_written = written.contains(*label) || (is_mapped && may_be_mapped(label));
+            is_written || not_modelled.iter().any(|prefix| label.contains(prefix))
         };
         let Some(label) = inputs(rule).into_iter().find(is_unknown) else {
             rules.of_targets.push(relabel_config(rule));
             continue;
         };
-        rules.left_out.push(LeftOut { label: label.to_owned(), changes_scrape: changes_scrape(rule) });
+        rules.left_out.push(LeftOut { label: label.to_owned(), changes: changes(rule) });
         written.extend(output(rule));
         is_mapped |= action(rule) == "labelmap";
     }
     for rule in list(endpoint, "metricRelabelings") {
-        let Some(label) = inputs(rule).into_iter().find(|label| written.contains(*label)) else {
+        let is_unknown = |label: &&str| written.contains(*label) || (is_mapped && may_be_mapped(label));
+        let Some(label) = inputs(rule).into_iter().find(is_unknown) else {
             rules.of_samples.push(relabel_config(rule));
             continue;
         };
-        rules.left_out.push(LeftOut { label: label.to_owned(), changes_scrape: false });
+        rules.left_out.push(LeftOut { label: label.to_owned(), changes: Changes::Series });
         written.extend(output(rule));
     }
     rules
@@ -77,7 +97,7 @@ pub fn rules(endpoint: &Value) -> Rules {
 
 /// The rules of a monitor that are not applied.
 pub fn left_out(monitor: &Value) -> Vec<LeftOut> {
-    endpoints(monitor).flat_map(|endpoint| rules(endpoint).left_out).collect()
+    endpoints(monitor).flat_map(|endpoint| rules(monitor, endpoint).left_out).collect()
 }
 
 fn endpoints(monitor: &Value) -> impl Iterator<Item = &Value> {
@@ -111,11 +131,15 @@ fn is_filter(rule: &Value) -> bool {
     matches!(action(rule).as_str(), "keep" | "drop" | "keepequal" | "dropequal")
 }
 
-fn changes_scrape(rule: &Value) -> bool {
+fn changes(rule: &Value) -> Changes {
     let is_of_url = |label: &str| {
         matches!(label, "__address__" | "__scheme__" | "__metrics_path__") || label.starts_with("__param_")
     };
-    is_filter(rule) || output(rule).is_some_and(is_of_url)
+    match output(rule) {
+        _ if is_filter(rule) => Changes::Targets,
+        Some(label) if is_of_url(label) => Changes::Url,
+        _ => Changes::Series,
+    }
 }
 
 /// Converts the operator's `RelabelConfig` to Prometheus's field names. Empty fields are omitted, so that their defaults
@@ -196,6 +220,7 @@ fn invalid_regex(pattern: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use super::Changes::{Series, Targets, Url};
     use super::*;
     use serde_json::json;
 
@@ -204,21 +229,33 @@ mod tests {
         let keep = |label: &str| json!({"sourceLabels": [label], "action": "Keep", "regex": "a"});
         let copy = |to: &str| json!({"sourceLabels": ["__meta_kubernetes_node_name"], "targetLabel": to});
         let map = json!({"action": "labelmap", "regex": "__meta_kubernetes_node_label_(.+)"});
-        // For each rule that is left out, whether it changes the scrape.
+        let monitor = json!({"kind": "ServiceMonitor", "spec": {"attachMetadata": {"node": true, "namespace": true}}});
         for (relabelings, applied, expected) in [
             (json!([keep("__meta_kubernetes_namespace"), keep("__meta_kubernetes_pod_node_name")]), 2, vec![]),
-            (json!([keep("__meta_kubernetes_namespace_label_team"), keep("container")]), 1, vec![true]),
-            (json!([keep("__meta_kubernetes_endpointslice_port_name")]), 0, vec![true]),
-            (json!([copy("__address__")]), 0, vec![true]),
-            (json!([keep("node"), copy("node"), keep("node")]), 1, vec![false, true]),
-            (json!([map, keep("zone"), keep("container")]), 1, vec![false, true]),
+            (json!([keep("__meta_kubernetes_namespace_label_team"), keep("container")]), 1, vec![Targets]),
+            (json!([keep("__meta_kubernetes_endpointslice_port_name")]), 0, vec![Targets]),
+            (json!([copy("__address__")]), 0, vec![Url]),
+            (json!([keep("node"), copy("node"), keep("node")]), 1, vec![Series, Targets]),
+            (json!([map, keep("zone"), keep("container")]), 1, vec![Series, Targets]),
         ] {
-            let found = rules(&json!({"relabelings": relabelings}));
-            let left_out: Vec<bool> = found.left_out.iter().map(|rule| rule.changes_scrape).collect();
+            let found = rules(&monitor, &json!({"relabelings": relabelings}));
+            let left_out: Vec<Changes> = found.left_out.iter().map(|rule| rule.changes).collect();
             assert_eq!((found.of_targets.len(), left_out), (applied, expected), "{relabelings}");
         }
-        let found = rules(&json!({"relabelings": [copy("node")], "metricRelabelings": [keep("node"), keep("le")]}));
-        assert_eq!((found.of_samples.len(), found.left_out.len()), (1, 2));
+        for first in [copy("node"), map] {
+            let endpoint = json!({"relabelings": [first], "metricRelabelings": [keep("node"), keep("__name__")]});
+            let found = rules(&monitor, &endpoint);
+            assert_eq!((found.of_samples.len(), found.left_out.len()), (1, 2), "{first}");
+        }
+    }
+
+    #[test]
+    fn rules_on_labels_that_the_monitor_never_gets_are_applied() {
+        for family in ["node_label_pool", "namespace_label_team", "endpointslice_port_name"] {
+            let keep = json!({"sourceLabels": [format!("__meta_kubernetes_{family}")], "action": "keep", "regex": "a"});
+            let found = rules(&json!({"kind": "PodMonitor"}), &json!({"relabelings": [keep]}));
+            assert_eq!((found.of_targets.len(), found.left_out.len()), (1, 0), "{family}");
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use super::alerts::{is_about_targets, words};
 use super::prometheus::{Prometheus, Settings, Side};
-use super::relabelings::{self, LeftOut};
+use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
 use super::{kube_state, waits};
 use crate::workload::guest::Place;
@@ -171,7 +171,9 @@ impl Judge<'_> {
             let failure = self.ctx.poll_until(&what, SEEN_WITHIN, look).await.err().map(|late| late.finding(None));
             let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
             let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
-            self.ctx.record(scraped(&check, failure, has_targets.into_inner(), &left_out));
+            let has_answers = !answered.into_inner().unwrap_or_else(PoisonError::into_inner).is_empty();
+            let found = Found { has_targets: has_targets.into_inner(), has_answers };
+            self.ctx.record(scraped(&check, failure, found, &left_out));
         }
     }
 
@@ -216,10 +218,22 @@ fn rejected(objects: &[Value]) -> BTreeMap<String, String> {
     monitors(objects).filter_map(|(name, monitor)| Some((name.to_owned(), relabelings::rejection(monitor)?))).collect()
 }
 
+/// Whether a monitor has any target, and whether any answered.
+#[derive(Debug, Clone, Copy)]
+struct Found {
+    has_targets: bool,
+    has_answers: bool,
+}
+
 /// Judges the scrapes of one monitor. If rules were left out, a success is not judged, and neither is the failure of a
 /// target that they might have dropped or redirected.
-fn scraped(check: &Check, failure: Option<Finding>, has_targets: bool, left_out: &[LeftOut]) -> CheckResult {
-    let may_be_caused = has_targets && left_out.iter().any(|rule| rule.changes_scrape);
+fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[LeftOut]) -> CheckResult {
+    let may_be_caused = left_out.iter().any(|rule| match rule.changes {
+        // Where no target answers, a filter leaves failing targets or none.
+        Changes::Targets => found.has_answers,
+        Changes::Url => found.has_targets,
+        Changes::Series => false,
+    });
     match failure {
         Some(finding) if !may_be_caused => check.broken(finding),
         None if left_out.is_empty() => check.held(Finding::AsExpected),
@@ -315,17 +329,21 @@ mod tests {
     #[test]
     fn a_rule_that_is_left_out_excuses_only_the_failures_that_it_may_cause() {
         let check = Check::new("monitoring.scrape", names::TARGET_SCRAPED, "monitoring");
-        let rule = |changes_scrape: bool| vec![LeftOut { label: "zone".to_owned(), changes_scrape }];
-        for (fails, has_targets, left_out, expected) in [
-            (false, true, vec![], Outcome::Held),
-            (true, true, vec![], Outcome::Broken),
-            (false, true, rule(false), Outcome::NotJudged),
-            (true, true, rule(false), Outcome::Broken),
-            (true, true, rule(true), Outcome::NotJudged),
-            (true, false, rule(true), Outcome::Broken),
+        let rule = |changes: Changes| vec![LeftOut { label: "zone".to_owned(), changes }];
+        let [none, silent, answering] = [(false, false), (true, false), (true, true)]
+            .map(|(has_targets, has_answers)| Found { has_targets, has_answers });
+        for (fails, found, left_out, expected) in [
+            (false, answering, vec![], Outcome::Held),
+            (true, answering, vec![], Outcome::Broken),
+            (false, answering, rule(Changes::Series), Outcome::NotJudged),
+            (true, answering, rule(Changes::Series), Outcome::Broken),
+            (true, answering, rule(Changes::Targets), Outcome::NotJudged),
+            (true, silent, rule(Changes::Targets), Outcome::Broken),
+            (true, silent, rule(Changes::Url), Outcome::NotJudged),
+            (true, none, rule(Changes::Url), Outcome::Broken),
         ] {
-            let result = scraped(&check, fails.then(|| Finding::message("refused")), has_targets, &left_out);
-            assert_eq!(result.outcome, expected, "{fails} {has_targets} {left_out:?}");
+            let result = scraped(&check, fails.then(|| Finding::message("refused")), found, &left_out);
+            assert_eq!(result.outcome, expected, "{fails} {found:?} {left_out:?}");
         }
     }
 }

@@ -87,7 +87,7 @@ fn target(
     labels: &[(&str, &str)],
     discovered: Discovered,
 ) -> Target {
-    let rules = relabelings::rules(endpoint);
+    let rules = relabelings::rules(&monitor.object, endpoint);
     let mut labels: BTreeMap<String, String> =
         labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     labels.extend(copied_labels(monitor, &discovered));
