@@ -31,8 +31,12 @@ const RUNNING_WITHIN: Duration = Duration::from_secs(60);
 
 const GONE_WITHIN: Duration = Duration::from_secs(30);
 
-/// Timeout of a control command: `start` waits for the system, `verify` reads everything back.
+/// Timeout of a control command, such as `start`, which waits for the system.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
+
+/// Timeout of `verify`, which drains consumers and reads everything back. After a partition of NATS, that takes over
+/// three minutes on a busy machine.
+const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
 
 /// Control commands without side effects.
 const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
@@ -142,10 +146,11 @@ impl<'a> Fleet<'a> {
         let pod = self.placement.pod_name(client);
         let namespace = self.placement.namespace();
         let place = ContainerRef { namespace: &namespace, pod: &pod, container: "agent" };
-        let seconds = ANSWERS_WITHIN.as_secs().to_string();
+        let timeout = if word == "verify" { VERIFIED_WITHIN } else { ANSWERS_WITHIN };
+        let seconds = timeout.as_secs().to_string();
         let command = ["/gauntlet", "agent", "control", word, "--timeout", &seconds];
         // Longer than the agent's own timeout, whose error is more specific.
-        let within = ANSWERS_WITHIN + Duration::from_secs(10);
+        let within = timeout + Duration::from_secs(10);
         match READ_ONLY_COMMANDS.contains(&word) {
             true => exec::ask(self.ctx.access(), place, &command, within).await,
             false => exec::exec(self.ctx.access(), place, &command, within).await,

@@ -27,7 +27,8 @@ pub struct Config {
     pub op_timeout_ms: u64,
     /// How long reaching the system at the start may take.
     pub start_timeout_ms: u64,
-    /// Timeout for reading the final state back. For a stream, it applies to each request.
+    /// Timeout for reading the final state back. For a stream, it applies to each request; for its consumer, to the
+    /// time without progress.
     pub verify_timeout_ms: u64,
     /// Names that are looked up while operations fail.
     pub names: Vec<String>,

@@ -94,15 +94,15 @@ impl ConsumerClient {
         Ok(())
     }
 
-    /// Consumes until every message is delivered and acknowledged, or `timeout` elapses, then records the consumer's
-    /// state. A response in which the consumer is behind the stream's last acknowledged message may be stale, and
-    /// counts only after it has persisted for longer than [`STALE_ANSWERS`].
+    /// Consumes until every message is delivered and acknowledged, or the backlog has not shrunk for `timeout`, then
+    /// records the consumer's state. A response in which the consumer is behind the stream's last acknowledged message
+    /// may be stale, and counts only after it has persisted for longer than [`STALE_ANSWERS`].
     ///
     /// # Errors
     /// The history cannot be read or written. If the consumer does not report its state, nothing is recorded and no
     /// error is returned.
     pub async fn drain(&self, timeout: Duration) -> Result<()> {
-        let deadline = Instant::now() + timeout;
+        let mut backlog = Backlog::new(Instant::now());
         let acknowledged =
             self.recorder.history().context("the history cannot be read")?.last_acknowledged(&self.stream);
         let mut done_since = None;
@@ -113,7 +113,9 @@ impl ConsumerClient {
                 Some(consumer) => PullConsumer::get_info(consumer).await.ok().filter(is_of_group),
                 None => None,
             };
-            let over = Instant::now() >= deadline;
+            let left = info.as_ref().map(|info| info.num_pending + info.num_ack_pending as u64);
+            let has_shrunk = left.is_some_and(|left| backlog.observe(left, Instant::now()));
+            let over = backlog.is_stalled(timeout, Instant::now());
             let is_done = |info: &consumer::Info| info.num_pending == 0 && info.num_ack_pending == 0;
             done_since = info.as_ref().filter(|info| is_done(info)).map(|_| done_since.unwrap_or_else(Instant::now));
             let is_settled = |info: &consumer::Info| {
@@ -134,7 +136,9 @@ impl ConsumerClient {
             if over {
                 return Ok(());
             }
-            tokio::time::sleep(self.pause).await;
+            if !has_shrunk {
+                tokio::time::sleep(self.pause).await;
+            }
         }
     }
 
@@ -219,9 +223,55 @@ impl ConsumerClient {
     }
 }
 
+/// The smallest number of messages that a consumer had left during a drain. The checker takes messages that are left
+/// at the end as never delivered, so a drain must not end while it is merely slow.
+struct Backlog {
+    smallest: u64,
+    since: Instant,
+}
+
+impl Backlog {
+    fn new(now: Instant) -> Self {
+        Self { smallest: u64::MAX, since: now }
+    }
+
+    /// Returns whether the backlog is smaller than ever before.
+    fn observe(&mut self, left: u64, now: Instant) -> bool {
+        let has_shrunk = left < self.smallest;
+        if has_shrunk {
+            *self = Self { smallest: left, since: now };
+        }
+        has_shrunk
+    }
+
+    fn is_stalled(&self, timeout: Duration, now: Instant) -> bool {
+        now >= self.since + timeout
+    }
+}
+
 /// Whether the response comes from the leader of a replica group. A server that has just restarted briefly responds as
 /// if it were standalone, with its state from before the crash (seen with nats-server 2.9.10).
 fn is_of_group(info: &consumer::Info) -> bool {
     let followers = info.cluster.as_ref().map(|cluster| cluster.replicas.len());
     followers.is_none_or(|followers| followers > 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_drain_times_out_only_when_its_backlog_stops_shrinking() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        // The backlog after 1, 40 and 80 seconds.
+        for (left, is_stalled) in [([9, 8, 7], false), ([9, 8, 8], false), ([9, 9, 9], true), ([7, 9, 8], true)] {
+            let mut backlog = Backlog::new(start);
+            for (left, seconds) in left.into_iter().zip([1, 40, 80]) {
+                backlog.observe(left, at(seconds));
+            }
+            assert_eq!(backlog.is_stalled(Duration::from_secs(60), at(80)), is_stalled, "{left:?}");
+        }
+        assert!(Backlog::new(start).is_stalled(Duration::from_secs(60), at(60)), "a consumer that never answers");
+    }
 }

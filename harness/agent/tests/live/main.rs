@@ -37,6 +37,7 @@ live_test::main_of_waiting_tests![
     migrations::half_applied_step_fails_the_next_run,
     nats::death_of_the_streams_leader_loses_nothing_that_was_acknowledged,
     nats::durable_consumer_gets_every_message_though_the_streams_leader_dies,
+    nats::consumer_with_a_backlog_is_drained_to_the_end,
     nats::without_quorum_nothing_is_acknowledged,
     nats::messages_of_another_client_in_the_same_stream_are_not_judged,
     nats::messages_of_a_stream_that_is_gone_are_found_lost,

@@ -56,6 +56,20 @@ pub fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
+pub fn consumer_with_a_backlog_is_drained_to_the_end() {
+    require(&["nats-server"]);
+    let servers = Nats::single();
+    let other = AGENT.workload("nats", &servers.env(), json!({"client": "other"}));
+    other.await_ok(1000, Duration::from_secs(60));
+    drop(other);
+    // At the pace of its load, the consumer needs 30 seconds for the backlog.
+    let settings = json!({"nats": {"consumer": "taker"}, "pause_ms": 1000, "verify_timeout_ms": 5000});
+    let workload = AGENT.workload("nats", &servers.env(), settings);
+    workload.await_ok(1, Duration::from_secs(20));
+    let report = nats_consumer::check(&workload.verified_history(), "GAUNTLET", "taker", 1000, &[]);
+    assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
+}
+
 pub fn without_quorum_nothing_is_acknowledged() {
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
