@@ -113,8 +113,8 @@ impl ScenarioContext {
         let warnings = self.warnings.lock().unwrap_or_else(PoisonError::into_inner);
         let repeated = warnings.repeated(&self.workloads, snapshot, self.begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
-            let Repeated { namespace, messages, pods, is_of_others } = repeated;
-            let about = if pods.is_empty() { Subject::object(about) } else { Subject::workload(about) };
+            let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
+            let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };
             let check = self.undisturbed(names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS.id, about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
             Change { result: check.broken(Finding::Mistakes { messages }), namespace, pods }

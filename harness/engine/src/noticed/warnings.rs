@@ -48,6 +48,8 @@ pub struct Repeated {
     pub pods: BTreeSet<String>,
     /// Whether any of the objects is not a pod.
     pub is_of_others: bool,
+    /// Whether they concern a workload of the deployment or its pods.
+    pub is_of_workload: bool,
 }
 
 impl Warnings {
@@ -105,6 +107,10 @@ impl Warnings {
             let repeated = repeated.entry(whose).or_default();
             repeated.namespace.clone_from(&warning.namespace);
             repeated.messages.insert(about, warning.text.clone());
+            let is_it = |workload: &Workload| {
+                is_in_same_namespace(workload) && workload.kind == warning.kind && workload.name == warning.name
+            };
+            repeated.is_of_workload |= is_pod || workloads.iter().any(is_it);
             if is_pod {
                 repeated.pods.insert(warning.name.clone());
             } else {
@@ -126,6 +132,18 @@ mod tests {
         let event = json!({"metadata": metadata, "type": "Warning", "reason": reason, "message": "no", "count": count,
             "involvedObject": about});
         serde_json::from_value(event).unwrap()
+    }
+
+    #[test]
+    fn warnings_about_a_controller_concern_its_workload() {
+        let at = |second: i64| Timestamp::from_second(second).unwrap();
+        let workloads = [Workload::new("StatefulSet", "shop", "db")];
+        for (kind, is_of_workload) in [("StatefulSet", true), ("Service", false)] {
+            let mut warnings = Warnings::default();
+            (3..5).for_each(|count| warnings.notice(&event(kind, "db", "FailedCreate", count), at(count.into())));
+            let repeated = warnings.repeated(&workloads, &Snapshot::default(), at(0));
+            assert_eq!(repeated["db"].is_of_workload, is_of_workload, "{kind}");
+        }
     }
 
     #[test]
