@@ -2,7 +2,8 @@
 //! Alertmanager.
 
 use super::prometheus::{Prometheus, Side};
-use super::scrape::{Judge, SEEN_WITHIN};
+use super::relabelings::LeftOut;
+use super::scrape::{Judge, SEEN_WITHIN, broken_unless_left_out};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::finding::{AlertState, NotObserved};
@@ -42,7 +43,8 @@ impl Judge<'_> {
             self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(harness)?;
         let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
         for alert in &self.monitoring.alerts {
-            self.ctx.record(silence(&self.check(names::ALERT_SILENT, &alert.name), alert, &rules, &metrics));
+            let check = self.check(names::ALERT_SILENT, &alert.name);
+            self.ctx.record(silence(&check, alert, &rules, &metrics, &self.left_out));
         }
         Ok(())
     }
@@ -69,15 +71,18 @@ impl Judge<'_> {
                     let state = AlertState::OtherSeverity { severity, promised: alert.severity.clone() };
                     check.broken(Finding::Alert { state })
                 }
-                (Err(late), None) if has_answered.into_inner() => check.broken(late.finding(None)),
+                (Err(late), None) if has_answered.into_inner() => {
+                    broken_unless_left_out(&check, late.finding(None), &self.left_out)
+                }
                 (Err(late), None) => check.unknown(late.finding(None)),
             });
         }
     }
 }
 
-/// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`.
-fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value) -> CheckResult {
+/// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`. An active
+/// alert is not judged if relabelings were `left_out`: they might have dropped or changed its series.
+fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, left_out: &[LeftOut]) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
     let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
     let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
@@ -85,7 +90,11 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value) -> Chec
         words(&query(rule)).any(|word| metrics.as_array().is_some_and(|all| all.contains(&word.into())))
     };
     match own.iter().find(|rule| rule["state"] != "inactive") {
-        Some(rule) => check.broken(Finding::Alert { state: AlertState::On { expression: query(rule) } }),
+        Some(rule) => broken_unless_left_out(
+            check,
+            Finding::Alert { state: AlertState::On { expression: query(rule) } },
+            left_out,
+        ),
         None if own.is_empty() => check.broken(Finding::Alert { state: AlertState::NoRule }),
         None if own.iter().any(has_series) => check.held(Finding::AsExpected),
         None => check.not_judged(Finding::not_observed(NotObserved::NoSeries { alert: alert.name.clone() })),
@@ -129,6 +138,7 @@ pub fn is_about_targets(expression: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::monitoring::relabelings::Changes;
     use gauntlet_core::{Outcome, yaml};
     use serde_json::json;
 
@@ -147,7 +157,21 @@ mod tests {
             (vec![rule("Other", "inactive")], json!(["shop_up"]), Outcome::Broken),
         ] {
             let rules = json!({"groups": [{"rules": rules}]});
-            assert_eq!(silence(&check, &alert(), &rules, &metrics).outcome, expected, "{rules} {metrics}");
+            assert_eq!(silence(&check, &alert(), &rules, &metrics, &[]).outcome, expected, "{rules} {metrics}");
+        }
+    }
+
+    #[test]
+    fn left_out_relabelings_excuse_an_active_alert_but_not_a_missing_rule() {
+        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
+        let left_out = [LeftOut { label: "zone".to_owned(), changes: Changes::Targets }];
+        for (name, state, expected) in [
+            ("ShopDown", "firing", Outcome::NotJudged),
+            ("ShopDown", "inactive", Outcome::Held),
+            ("Other", "inactive", Outcome::Broken),
+        ] {
+            let rules = json!({"groups": [{"rules": [{"name": name, "query": "shop_up == 0", "state": state}]}]});
+            assert_eq!(silence(&check, &alert(), &rules, &json!(["shop_up"]), &left_out).outcome, expected, "{rules}");
         }
     }
 

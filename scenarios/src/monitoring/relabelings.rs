@@ -23,6 +23,20 @@ static DIALECT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&parts.join("|")).expect("a valid pattern")
 });
 
+/// A label name in which `$1`, `$name` or `${name}` may refer to groups of the rule's regex.
+static TEMPLATE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(?:[A-Za-z_]|\$[[:word:]]+|\$\{[[:word:]]+\})(?:\$?[[:word:]]|\$\{[[:word:]]+\})*$")
+        .expect("a valid pattern")
+});
+
+/// A repetition operator with its counts, and whether another follows it directly. A single `?` only makes it lazy.
+static REPETITION: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?:[*+?]|\{(?<min>\d+)(?:,(?<max>\d+)?)?\})\??(?<nested>[*+?{])?").expect("a valid pattern")
+});
+
+/// The largest count of a repetition in Go.
+const MAX_REPEAT: u32 = 1000;
+
 /// The rules of one endpoint of a monitor.
 #[derive(Debug, Default)]
 pub struct Rules {
@@ -181,7 +195,7 @@ fn invalid(rule: &Value) -> Option<String> {
     let has_options = has_modulus || differs("separator", ";") || differs("replacement", "$1");
     let has_labels = target.is_some() || list(rule, "sourceLabels").next().is_some();
     let has_regex = text(rule, "regex").is_some_and(|regex| regex != "(.*)");
-    let is_template = |name: &str| name.contains('$') || is_label_name(name);
+    let is_template = |name: &str| TEMPLATE.is_match(name);
     let why = match action.as_str() {
         "replace" if !target.is_some_and(is_template) => "needs a valid `targetLabel`",
         "hashmod" | "lowercase" | "uppercase" | "keepequal" | "dropequal" if !target.is_some_and(is_label_name) => {
@@ -213,9 +227,27 @@ fn invalid_regex(pattern: &str) -> Option<String> {
         };
         if is_common { part.to_owned() } else { "x".to_owned() }
     });
+    if let Some(why) = invalid_repetition(pattern) {
+        return Some(format!("the regex `{pattern}` is invalid: {why}"));
+    }
     let Err(regex::Error::Syntax(message)) = Regex::new(&format!("^(?:{common})$")) else { return None };
     let why = message.lines().last().unwrap_or_default().trim_start_matches("error: ");
     Some(format!("the regex `{pattern}` is invalid: {why}"))
+}
+
+/// Why Go rejects a repetition that the `regex` crate accepts.
+fn invalid_repetition(pattern: &str) -> Option<&'static str> {
+    let operators = DIALECT.replace_all(pattern, |found: &Captures<'_>| {
+        let is_count = found[0].starts_with('{') && found[0].ends_with('}');
+        if is_count { found[0].to_owned() } else { "x".to_owned() }
+    });
+    REPETITION.captures_iter(&operators).find_map(|found| {
+        let mut counts = ["min", "max"].into_iter().filter_map(|name| found.name(name));
+        if counts.any(|count| !count.as_str().parse::<u32>().is_ok_and(|count| count <= MAX_REPEAT)) {
+            return Some("invalid repeat count");
+        }
+        found.name("nested").map(|_| "invalid nested repetition operator")
+    })
 }
 
 #[cfg(test)]
@@ -272,6 +304,7 @@ mod tests {
             (json!({"action": "drop", "regex": "(a"}), Some("the regex `(a` is invalid")),
             (json!({"sourceLabels": ["a"]}), Some("the action `replace` needs a valid `targetLabel`")),
             (json!({"targetLabel": "a-b"}), Some("the action `replace` needs a valid `targetLabel`")),
+            (json!({"targetLabel": "a-$1"}), Some("the action `replace` needs a valid `targetLabel`")),
             (json!({"action": "hashmod", "targetLabel": "a"}), Some("the action `hashmod` needs a `modulus`")),
             (json!({"action": "labeldrop", "sourceLabels": ["a"]}), Some("the action `labeldrop` takes only `regex`")),
             (json!({"action": "remove"}), Some("the action `remove` does not exist")),
@@ -291,7 +324,23 @@ mod tests {
         for valid in ["go_.*", r"([^:]+)(?::\d+)?;(\d{2,5})", r"[\w-.]+", "/users/{id}", r"\Q(\E", "[[]", r"\{a"] {
             assert_eq!(invalid_regex(valid), None, "{valid}");
         }
-        for invalid in ["*", "(a", "[a", "[z-a]", "(?!go_).*", r"(a)\1", "a{3,2}"] {
+        for valid in ["a*?b??", "a{1000}", r"\*+[+]*", "(?i)a+(?:b*)+", "a+{id}"] {
+            assert_eq!(invalid_regex(valid), None, "{valid}");
+        }
+        for invalid in [
+            "a*+",
+            "a+??",
+            "a{2}{3}",
+            "a{1001}",
+            "a{1,1001}",
+            "*",
+            "(a",
+            "[a",
+            "[z-a]",
+            "(?!go_).*",
+            r"(a)\1",
+            "a{3,2}",
+        ] {
             assert!(invalid_regex(invalid).is_some(), "{invalid}");
         }
     }

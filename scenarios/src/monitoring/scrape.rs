@@ -64,7 +64,8 @@ impl Scenario for MonitoringScrape {
         let rules = rules(ctx.deployed_objects());
         let settings = settings(ctx, monitoring, &rules).await?;
         let place = place(deployment, monitoring);
-        let judge = Judge { ctx, monitoring };
+        let left_out = monitors(ctx.deployed_objects()).flat_map(|(_, it)| relabelings::left_out(it)).collect();
+        let judge = Judge { ctx, monitoring, left_out };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, why) in &rejected {
             ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(Finding::message(why)));
@@ -136,6 +137,8 @@ fn place(deployment: Deployment<'_>, monitoring: &Monitoring) -> Place {
 pub(super) struct Judge<'a> {
     pub ctx: &'a ScenarioContext,
     pub monitoring: &'a Monitoring,
+    /// The relabelings of all monitors that are not applied.
+    pub left_out: Vec<LeftOut>,
 }
 
 impl Judge<'_> {
@@ -201,7 +204,11 @@ impl Judge<'_> {
                         metric: metric.name.clone(),
                     })));
                 }
-                Err(late) => self.ctx.record(check.broken(late.finding(None))),
+                Err(late) => {
+                    // A filter can only remove series.
+                    let may_add = self.left_out.iter().filter(|rule| rule.changes != Changes::Targets);
+                    self.ctx.record(broken_unless_left_out(&check, late.finding(None), may_add));
+                }
             }
         }
     }
@@ -237,12 +244,23 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
     match failure {
         Some(finding) if !may_be_caused => check.broken(finding),
         None if left_out.is_empty() => check.held(Finding::AsExpected),
-        _ => {
-            let labels: BTreeSet<String> = left_out.iter().map(|rule| rule.label.clone()).collect();
-            let labels = labels.into_iter().collect();
-            check.not_judged(Finding::not_observed(NotObserved::RelabelingsLeftOut { labels }))
-        }
+        _ => check.not_judged(not_applied(left_out)),
     }
+}
+
+/// The result of a failure, given the left-out rules that may have caused it: with any, it is not judged.
+pub(super) fn broken_unless_left_out<'a>(
+    check: &Check,
+    failure: Finding,
+    causes: impl IntoIterator<Item = &'a LeftOut>,
+) -> CheckResult {
+    let mut causes = causes.into_iter().peekable();
+    if causes.peek().is_none() { check.broken(failure) } else { check.not_judged(not_applied(causes)) }
+}
+
+fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding {
+    let labels: BTreeSet<String> = rules.into_iter().map(|rule| rule.label.clone()).collect();
+    Finding::not_observed(NotObserved::RelabelingsLeftOut { labels: labels.into_iter().collect() })
 }
 
 /// Whether a series belongs to a metric: a histogram has several.

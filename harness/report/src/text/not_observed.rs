@@ -116,7 +116,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
             return format!("a stand-in without metrics runs in place of the program that exports {metric}");
         }
         NotObserved::RelabelingsLeftOut { labels } => {
-            return format!("its relabelings that read {} were left out, since the values are unknown", list(labels));
+            return format!("relabelings that read {} were left out, since the values are unknown", list(labels));
         }
         NotObserved::UnknownReplicas { addresses } => {
             return format!("no pod has the address of the replicas at {}", list(addresses));
