@@ -6,10 +6,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-/// Path below the folder of systems, and content.
-type File = (&'static str, &'static [u8]);
+/// The path of each file below the folder of systems, and its size in bytes.
+static FILES: &[(&str, usize)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
-const FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+/// The contents of [`FILES`], concatenated and compressed.
+static CONTENTS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/contents.deflate"));
 
 /// Writes the bundled systems below `cache` and returns their folder. Unchanged files are not rewritten, so that
 /// concurrent processes do not interfere.
@@ -20,12 +21,16 @@ pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _unpacking = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let mut hasher = DefaultHasher::new();
-    FILES.hash(&mut hasher);
+    (FILES, CONTENTS).hash(&mut hasher);
     // The hash only names the folder: file contents are still compared.
     let folder = cache.join(format!("systems-{:016x}", hasher.finish()));
-    for (name, content) in FILES {
+    let contents =
+        miniz_oxide::inflate::decompress_to_vec(CONTENTS).map_err(|error| io::Error::other(error.to_string()))?;
+    let mut rest = contents.as_slice();
+    for (name, size) in FILES {
+        let content = rest.split_off(..*size).ok_or(io::ErrorKind::UnexpectedEof)?;
         let path = folder.join(name);
-        if std::fs::read(&path).is_ok_and(|found| found == *content) {
+        if std::fs::read(&path).is_ok_and(|found| found == content) {
             continue;
         }
         let parent = path.parent().unwrap_or(&folder);
@@ -49,6 +54,17 @@ pub fn cache(variable: impl Fn(&str) -> Option<PathBuf>) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unpacked_files_equal_their_sources() {
+        let cache = tempfile::tempdir().unwrap();
+        let folder = unpack(cache.path()).unwrap();
+        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/systems");
+        assert!(FILES.iter().any(|(name, _)| *name == "cordum/system.yaml"));
+        for (name, _) in FILES {
+            assert!(std::fs::read(folder.join(name)).unwrap() == std::fs::read(sources.join(name)).unwrap(), "{name}");
+        }
+    }
 
     #[test]
     fn modified_cache_files_are_rewritten() {

@@ -31,6 +31,7 @@ pub mod resource;
 pub mod selector;
 pub mod status;
 pub mod store;
+pub mod time_zone;
 pub mod timestamp;
 pub mod view;
 pub mod volume_match;

@@ -216,7 +216,7 @@ fn time_zone(found: &mut Problems, zone: &str) {
             zone,
             "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones",
         );
-    } else if zone.parse::<chrono_tz::Tz>().is_err() {
+    } else if embedded_apimachinery::time_zone::named(zone).is_none() {
         found.invalid(FIELD, zone, &format!("unknown time zone {zone}"));
     }
 }

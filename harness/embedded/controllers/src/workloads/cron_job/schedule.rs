@@ -1,16 +1,17 @@
 //! When a CronJob fires.
 
-use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
-use chrono_tz::Tz;
+use chrono::{DateTime, FixedOffset, SecondsFormat, TimeDelta, Utc};
 use croner::Cron;
 use croner::parser::{CronParser, Seconds, Year};
 use embedded_apimachinery::object::str_at;
-use embedded_apimachinery::timestamp;
+use embedded_apimachinery::{time_zone, timestamp};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, Zoned};
 use serde_json::Value;
 
 pub struct Schedule {
     rule: Rule,
-    zone: Tz,
+    zone: TimeZone,
 }
 
 enum Rule {
@@ -37,8 +38,8 @@ impl Schedule {
     /// Parses `spec.schedule` and `spec.timeZone`, which defaults to UTC.
     pub fn of(cron_job: &Value) -> Result<Self, Problem> {
         let zone = match str_at(cron_job, "/spec/timeZone") {
-            "" => Tz::UTC,
-            name => name.parse().map_err(|_| Problem::UnknownTimeZone(name.to_owned()))?,
+            "" => TimeZone::UTC,
+            name => time_zone::named(name).ok_or_else(|| Problem::UnknownTimeZone(name.to_owned()))?,
         };
         let text = str_at(cron_job, "/spec/schedule").trim();
         let rule = match text.strip_prefix("@every ") {
@@ -54,9 +55,7 @@ impl Schedule {
     /// The first scheduled time after `after`.
     pub fn next(&self, after: DateTime<Utc>) -> Option<DateTime<Utc>> {
         match &self.rule {
-            Rule::Cron(cron) => {
-                cron.find_next_occurrence(&after.with_timezone(&self.zone), false).ok().map(|t| t.with_timezone(&Utc))
-            }
+            Rule::Cron(cron) => utc(&cron.find_next_occurrence(&self.zoned(after)?, false).ok()?),
             Rule::Every(every) => after.checked_add_signed(*every),
         }
     }
@@ -67,10 +66,7 @@ impl Schedule {
         let gap = (self.next(first)? - first).num_seconds().max(1);
         let missed = (now - first).num_seconds() / gap + 1;
         let at = match &self.rule {
-            Rule::Cron(cron) => {
-                let now = now.with_timezone(&self.zone);
-                cron.find_previous_occurrence(&now, true).ok()?.with_timezone(&Utc).max(first)
-            }
+            Rule::Cron(cron) => utc(&cron.find_previous_occurrence(&self.zoned(now)?, true).ok()?)?.max(first),
             Rule::Every(_) => timestamp::later(first, gap * (missed - 1)),
         };
         Some(Due { at, missed })
@@ -78,8 +74,19 @@ impl Schedule {
 
     /// Formats a time for the annotation of Jobs, in the schedule's time zone.
     pub fn local(&self, time: DateTime<Utc>) -> String {
-        time.with_timezone(&self.zone).to_rfc3339_opts(SecondsFormat::Secs, true)
+        let offset = self.zoned(time).and_then(|zoned| FixedOffset::east_opt(zoned.offset().seconds()));
+        let local = offset.map_or(time.fixed_offset(), |offset| time.with_timezone(&offset));
+        local.to_rfc3339_opts(SecondsFormat::Secs, true)
     }
+
+    /// A time in the schedule's time zone, in whole seconds. `None` after the year 9999.
+    fn zoned(&self, time: DateTime<Utc>) -> Option<Zoned> {
+        Some(Timestamp::from_second(time.timestamp()).ok()?.to_zoned(self.zone.clone()))
+    }
+}
+
+fn utc(time: &Zoned) -> Option<DateTime<Utc>> {
+    DateTime::from_timestamp(time.timestamp().as_second(), 0)
 }
 
 fn parse_cron(text: &str) -> Result<Cron, Problem> {
@@ -149,6 +156,17 @@ mod tests {
         ] {
             let expected = expected.map(|(time, missed)| Due { at: at(time), missed });
             assert_eq!(schedule(text, "").due(at(since), at(now)), expected, "{text} at {now}");
+        }
+    }
+
+    #[test]
+    fn local_times_have_the_offset_of_their_season() {
+        for (zone, time, expected) in [
+            ("", "2030-01-01T02:00:00Z", "2030-01-01T02:00:00Z"),
+            ("Europe/Berlin", "2030-01-01T02:00:00Z", "2030-01-01T03:00:00+01:00"),
+            ("Europe/Berlin", "2030-07-01T01:00:00Z", "2030-07-01T03:00:00+02:00"),
+        ] {
+            assert_eq!(schedule("0 3 * * *", zone).local(at(time)), expected);
         }
     }
 
