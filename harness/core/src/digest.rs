@@ -3,7 +3,6 @@
 //! Digests are hexadecimal SHA-256. The system digest covers a list of its files in `sha256sum` format; the overlay
 //! digest covers its rendered objects, regardless of order.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -17,7 +16,8 @@ const SHOWN_DIGITS: usize = 12;
 const MIN_DIGITS: usize = 8;
 
 /// The digests of one deployment.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Digest {
     /// Digest of the files in the system's folder.
     pub system: String,

@@ -18,7 +18,6 @@ use crate::schema1;
 use crate::seed::Seed;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodSeen, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,9 +25,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const SCHEMA: u32 = 2;
 
 /// One line of `events.jsonl`.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Record {
-    #[schemars(extend("const" = SCHEMA))]
+    #[cfg_attr(test, schemars(extend("const" = SCHEMA)))]
     pub schema: u32,
     /// Milliseconds since the Unix epoch, by the clock of the machine that ran Gauntlet.
     pub at_ms: u64,
@@ -84,14 +84,9 @@ pub fn parse(text: &str) -> Result<Vec<Record>, String> {
     Ok(records)
 }
 
-/// The JSON schema of one line of `events.jsonl`, for readers in other languages. It allows unknown fields, as readers
-/// should: fields are added without a version change.
-pub fn json_schema() -> serde_json::Value {
-    schemars::schema_for!(Record).to_value()
-}
-
 /// Describes a run; recorded once at its start.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RunHeader {
     pub run: RunId,
     pub seed: Seed,
@@ -154,7 +149,8 @@ impl RunHeader {
 }
 
 /// A promise that a document makes about the deployment.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Promised {
     pub id: String,
     pub says: String,
@@ -181,7 +177,8 @@ pub struct Promised {
 }
 
 /// A step of a run that belongs to no scenario.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Stage {
     Start,
@@ -213,7 +210,8 @@ impl Stage {
 }
 
 /// The phases of a scenario, in execution order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
     SteadyState,
@@ -240,7 +238,8 @@ impl Phase {
 }
 
 /// An event of a run. `scenario` is always a name from [`RunHeader::scenarios`].
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", tag = "event")]
 pub enum Event {
     RunStarted(RunHeader),
@@ -421,6 +420,20 @@ mod tests {
         };
         let record = Record::new(5, event);
         assert_eq!(Record::from_line(&record.to_line().unwrap()).unwrap(), record);
+    }
+
+    /// `UPDATE_SCHEMA=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown fields,
+    /// as readers should. A change that existing readers would misinterpret needs a new schema version instead.
+    ///
+    /// Only tests derive `JsonSchema`, which keeps it out of the program's build.
+    #[test]
+    fn the_published_schema_is_that_of_the_events() {
+        let published = format!("{}/../../reports/schema/events-{SCHEMA}.schema.json", env!("CARGO_MANIFEST_DIR"));
+        let text = format!("{}\n", serde_json::to_string_pretty(&schemars::schema_for!(Record).to_value()).unwrap());
+        if std::env::var_os("UPDATE_SCHEMA").is_some() {
+            std::fs::write(&published, &text).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(&published).unwrap(), text, "run with UPDATE_SCHEMA=1 to publish it");
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 use crate::dataset::damage::Damage;
 pub use embedded_traffic::{Effect, Party, TrafficFault};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A fault's action and targets.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum FaultDescription {
     /// A container is killed and kept from starting.
@@ -61,7 +61,8 @@ impl From<&str> for FaultDescription {
 }
 
 /// How a node goes out of service.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Outage {
     /// Like a power cut: processes die and memory is lost. The node boots when healed.
@@ -73,7 +74,8 @@ pub enum Outage {
 }
 
 /// What is wrong with a release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Defect {
     /// Its program does not exist.

@@ -27,13 +27,13 @@ use crate::ingress::{IngressMistake, NoSilence};
 use crate::lint::{LimitedUse, MistakeKind};
 use crate::matrix::Cell;
 use crate::proof::{Observed, Unproven};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The observation of a check. Times are in microseconds.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Finding {
     /// The expected state, with no further details.
@@ -485,7 +485,8 @@ impl Finding {
 }
 
 /// How a volume deviates from its promise.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum VolumeState {
     /// The volume was deleted with its claim.
@@ -501,7 +502,8 @@ pub enum VolumeState {
 }
 
 /// How an alert deviates from its promise. Times are in microseconds.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum AlertState {
     /// The alert is active while nothing is wrong.
@@ -519,7 +521,8 @@ pub enum AlertState {
 }
 
 /// A delay that affected a pod because the cluster simulates the delays of real clusters.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Delay {
     pub kind: DelayKind,
     /// The affected image or DNS name.
@@ -527,7 +530,8 @@ pub struct Delay {
     pub us: u64,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum DelayKind {
     /// A container waited for its image.
@@ -537,7 +541,8 @@ pub enum DelayKind {
 }
 
 /// The allowed loss.
-#[derive(Debug, Clone, Copy, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Allowed {
     Count(u64),
@@ -545,7 +550,8 @@ pub enum Allowed {
 }
 
 /// A server whose certificate does not cover the name that clients use.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct NameNotCovered {
     /// The server's pod or address.
     pub server: String,
@@ -566,7 +572,8 @@ impl NameNotCovered {
 }
 
 /// Why pods of a workload do not start or do not become ready.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum StartupCause {
     /// The container exits repeatedly.
@@ -626,7 +633,8 @@ impl StartupCause {
 }
 
 /// A container that was restarted or replaced.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Restart {
     pub pod: String,
     /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
@@ -636,7 +644,8 @@ pub struct Restart {
 }
 
 /// How a Job ended.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum JobEnd {
     Succeeded,
@@ -650,7 +659,8 @@ pub enum JobEnd {
 }
 
 /// Why a program left no backup.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum NotSaved {
     /// The program failed with this output.
@@ -662,7 +672,8 @@ pub enum NotSaved {
 }
 
 /// Why a write-ahead log is not archived.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum NotArchived {
     /// The server's `archive_mode` is off.
@@ -672,7 +683,8 @@ pub enum NotArchived {
 }
 
 /// Files that were left behind.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum LeftFiles {
     Listed {
@@ -685,7 +697,8 @@ pub enum LeftFiles {
 }
 
 /// How a store's current data differs from the original.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DatasetComparison {
     pub items: DatasetItems,
     /// Number of original items.
@@ -704,7 +717,8 @@ pub struct DatasetComparison {
     pub examples: Vec<Difference>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum DatasetItems {
     Keys,

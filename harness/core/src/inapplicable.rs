@@ -1,10 +1,10 @@
 //! Why a scenario does not apply to a deployment: data that reports turn into sentences.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Why a scenario has nothing to test in a deployment.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Inapplicable {
     /// The scenario checks promises, and there are none.
@@ -52,7 +52,8 @@ pub enum Inapplicable {
 }
 
 /// What a scenario needs the contract to state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ContractEntry {
     /// What accounts may do.
@@ -84,7 +85,8 @@ pub enum ContractEntry {
 }
 
 /// What a scenario needs the deployment to have.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Component {
     /// A workload that is not a job.
@@ -114,7 +116,8 @@ pub enum Component {
 }
 
 /// The type of store that a scenario tests.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum StoreType {
     Etcd,

@@ -1,11 +1,11 @@
 //! Findings about an Ingress other than routing, as data that reports turn into sentences. They are serialized in
 //! recorded runs, so variants and fields must keep their names.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// How an Ingress deviates from its configuration or from a contract. Annotation names omit the ingress-nginx prefix.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum IngressMistake {
     /// A CORS annotation is set, but CORS is not enabled.
@@ -55,7 +55,8 @@ pub enum IngressMistake {
 }
 
 /// Why a TLS Secret is invalid for a host.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CertificateProblem {
     NoCertificate,
@@ -83,7 +84,8 @@ pub enum CertificateProblem {
 }
 
 /// Why nginx's timeout was not tested with an idle connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NoSilence {
     /// Another check tests it with a promised WebSocket.

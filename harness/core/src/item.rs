@@ -1,10 +1,10 @@
 //! The things in a store that anomalies, shortfalls and differences of datasets refer to.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Something that a store holds. Names, ids and values are as the store has them.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Item {
     /// Everything in a store: `redis`, `postgres` or `etcd`.

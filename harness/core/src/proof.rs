@@ -6,11 +6,11 @@ mod unproven;
 pub use unproven::Unproven;
 
 use crate::matrix::Seen;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// What was observed in support of a claim about a fault, or why it could not be shown.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Proof {
     Shown(Observed),
@@ -29,7 +29,8 @@ impl Proof {
 }
 
 /// The observation behind a proof. Times are in microseconds, sizes in bytes.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Observed {
     /// The container was terminated by SIGKILL. If the node has started a replacement, that one is paused.
@@ -128,7 +129,8 @@ pub enum Observed {
 }
 
 /// Attempted connections between pods.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Connections {
     /// The number of paths, each from a pod to a port; at least one. The other fields describe the first.
     pub paths: usize,
@@ -140,7 +142,8 @@ pub struct Connections {
 }
 
 /// The state of containers on nodes that were out of service.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct NodeContainers {
     /// How many ran before in the pods that are still there.
     pub before: usize,

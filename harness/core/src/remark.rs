@@ -1,12 +1,12 @@
 //! Remarks: what readers of a run's results need to know and no check records, as data that reports turn into sentences.
 
 use crate::finding::PropertyDifference;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// How a system was deployed, or what was not judged. No remark affects a verdict.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Remark {
     /// The contract's own text about the overlay.
@@ -95,7 +95,8 @@ pub enum Remark {
 }
 
 /// StorageClass, PriorityClass or RuntimeClass.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ClassKind {
     Storage,
@@ -104,14 +105,16 @@ pub enum ClassKind {
 }
 
 /// A container of a Job that appears to run forever.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct JobSidecar {
     pub job: String,
     pub container: String,
 }
 
 /// Why a request on a route would prove nothing about the deployment.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum UntestedRoute {
     /// The rule matches on more than a host and a path.

@@ -2,11 +2,11 @@
 
 use crate::capability::Capability;
 use crate::duration::HumanDuration;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Which cluster a scenario may run on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterNeed {
     /// A cluster shared with other scenarios; each leaves it healed.

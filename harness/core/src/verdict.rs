@@ -10,13 +10,13 @@ use crate::fault::FaultDescription;
 use crate::finding::{Finding, NotObserved};
 use crate::inapplicable::Inapplicable;
 use crate::proof::{Observed, Proof, Unproven};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
 
 /// The result of the control: the same load without the fault.
-#[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Control {
     #[default]
@@ -54,7 +54,8 @@ impl From<Proof> for Control {
 }
 
 /// One fault of a scenario: its kind, and a number that no other fault of the scenario has, such as `hold-container-1`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
 pub struct FaultId(String);
 
@@ -71,7 +72,8 @@ impl fmt::Display for FaultId {
 }
 
 /// A fault with the three proofs that it needs.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FaultRecord {
     pub id: FaultId,
     /// The fault's action and target.
@@ -103,7 +105,8 @@ impl FaultRecord {
 }
 
 /// A claim that must be proven for every fault.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Claim {
     /// The fault took effect.
@@ -114,7 +117,8 @@ pub enum Claim {
 }
 
 /// Everything that a scenario saw and that bears on its verdict.
-#[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Observations {
     pub faults: Vec<FaultRecord>,
     pub checks: Vec<CheckResult>,
@@ -137,7 +141,8 @@ pub struct Observations {
 
 /// Proof that a verdict came from [`Observations::judge`]. The only other way to construct it is to deserialize a run's
 /// events.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Passed {
     held: usize,
 }
@@ -150,7 +155,8 @@ impl Passed {
 }
 
 /// A scenario's verdict.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum Verdict {
     Passed(Passed),
@@ -166,7 +172,8 @@ pub enum Verdict {
 }
 
 /// Why a verdict is inconclusive.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Reason {
     /// A claim about a fault has no proof; the fault's record says why.
@@ -190,7 +197,8 @@ pub enum Reason {
 }
 
 /// Why a scenario did not run.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
@@ -224,7 +232,8 @@ pub enum SkipReason {
     NotStarted,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MissingCapability {
     pub capability: Capability,
     /// The provider's explanation.

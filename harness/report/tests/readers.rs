@@ -3,7 +3,7 @@
 
 mod support;
 
-use gauntlet_core::event::{self, Event, Record, json_schema};
+use gauntlet_core::event::{self, Event, Record};
 use gauntlet_report::text::check::{detail, title};
 use gauntlet_report::{RunModel, junit};
 use serde_json::Value;
@@ -75,18 +75,8 @@ fn published() -> PathBuf {
     here(&format!("../../reports/schema/events-{}.schema.json", gauntlet_core::event::SCHEMA))
 }
 
-/// `UPDATE_SCHEMA=1 cargo test -p gauntlet-report` regenerates the schema. A change that existing readers would
-/// misinterpret needs a new schema version instead.
-fn the_published_schema_is_that_of_the_events() {
-    let text = format!("{}\n", serde_json::to_string_pretty(&json_schema()).unwrap());
-    if std::env::var_os("UPDATE_SCHEMA").is_some() {
-        std::fs::write(published(), &text).unwrap();
-    }
-    assert_eq!(std::fs::read_to_string(published()).unwrap(), text, "run with UPDATE_SCHEMA=1 to publish it");
-}
-
 fn the_schema_names_every_kind_of_event() {
-    let text = json_schema().to_string();
+    let text = serde_json::from_slice::<Value>(&std::fs::read(published()).unwrap()).unwrap().to_string();
     for record in records() {
         let line: Value = serde_json::from_str(&record.to_line().unwrap()).unwrap();
         let kind = line["event"].as_str().unwrap();
@@ -127,7 +117,6 @@ fn invalid_events_do_not_match_the_schema() {
 live_test::main![
     jenkins_accepts_the_file_and_parsers_find_the_whole_failure,
     a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error,
-    the_published_schema_is_that_of_the_events,
     the_schema_names_every_kind_of_event,
     a_recorded_run_matches_the_published_schema,
     invalid_events_do_not_match_the_schema,

@@ -3,7 +3,6 @@
 use super::measurement::{Kind, Measurement, MetricKey};
 use super::rank;
 use crate::check::{MetricId, Subject, Unit};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +19,8 @@ const RELEVANT_COUNT: f64 = 1.0;
 const MOST_REPEATS: usize = 100;
 
 /// How one metric changed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
     /// Worse than noise explains, by enough to matter.
@@ -36,7 +36,8 @@ pub enum Change {
 }
 
 /// A summary of a metric's old or new values.
-#[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Sample {
     pub count: u32,
     pub median: f64,
@@ -59,7 +60,8 @@ impl Sample {
 }
 
 /// One metric's old and new values, compared.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MetricComparison {
     pub scenario: String,
     pub metric: MetricId,
@@ -78,7 +80,8 @@ pub struct MetricComparison {
 }
 
 /// The comparison of a run with a baseline.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Comparison {
     /// The file of the baseline.
     pub baseline: String,

@@ -5,12 +5,12 @@ use crate::check::{Metric, MetricId, Subject, Unit};
 use crate::event::RunHeader;
 use crate::names;
 use crate::schema1;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Identifies a metric across runs. Only measurements with equal keys are compared.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MetricKey {
     pub system: String,
     pub overlay: String,

@@ -3,12 +3,12 @@
 use super::TimeWindow;
 use crate::history::OperationGroup;
 use crate::item::Item;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A correctness violation in a history.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "anomaly", rename_all = "kebab-case")]
 pub enum Anomaly {
     /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, `found` the value read
@@ -51,7 +51,8 @@ pub enum Anomaly {
 }
 
 /// Kinds of [`Anomaly`], to count them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum AnomalyKind {
     Lost,
@@ -111,7 +112,8 @@ impl Anomaly {
 }
 
 /// A summary of anomalies: counts by kind, and examples.
-#[derive(Clone, Debug, Default, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Anomalies {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counts: BTreeMap<AnomalyKind, u64>,
@@ -137,7 +139,8 @@ impl Anomalies {
 }
 
 /// Why a history shows too little for a conclusion.
-#[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "shortfall", rename_all = "kebab-case")]
 pub enum Shortfall {
     /// The client left no history.
@@ -165,7 +168,8 @@ pub enum Shortfall {
 }
 
 /// The kind of operation of which too few were seen.
-#[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", content = "of", rename_all = "kebab-case")]
 pub enum Counted {
     /// Successful operations, of a group or of all.

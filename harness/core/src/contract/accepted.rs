@@ -5,7 +5,6 @@ use super::model::{Only, Ref};
 use crate::check::{Check, CheckResult, Subject};
 use crate::remark::Remark;
 use crate::yaml::Located;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// An entry under `accepted`.
@@ -32,7 +31,8 @@ pub struct AcceptedFailure {
 }
 
 /// A failure that a run accepts.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Accepted {
     /// As results name it.
     pub promise: String,

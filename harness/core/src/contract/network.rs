@@ -7,7 +7,6 @@
 
 use super::model::{Labels, Only, Ref};
 use crate::yaml::Located;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -77,7 +76,8 @@ fn tcp() -> Vec<Protocol> {
     vec![Protocol::Tcp]
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Protocol {
     Tcp,
@@ -100,7 +100,8 @@ pub const BUILTIN_PEERS: [&str; 6] = ["dns", "api-server", "nodes", "outside", "
 const ANYWHERE: &str = "anywhere";
 
 /// What the contract says of one cell.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", tag = "expected", content = "row")]
 pub enum Expected {
     /// By these rows.

@@ -1,12 +1,12 @@
 //! Reasons why a check could not observe its subject.
 
 use crate::manifests::undeclared::UndeclaredPort;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Why a check observed too little for a conclusion. Times are in microseconds.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum NotObserved {
     /// No pod of the workload is ready.
@@ -99,7 +99,8 @@ pub enum NotObserved {
 }
 
 /// The result of a request that does not show whether tokens are checked.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Unserved {
     /// A server error or a rate limit.

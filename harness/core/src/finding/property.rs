@@ -1,10 +1,10 @@
 //! Properties that were compared with a contract, and their promised and observed values.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A property that is not as promised.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PropertyDifference {
     /// A label, such as `memory limit`.
     pub property: String,
@@ -28,7 +28,8 @@ impl PropertyDifference {
 }
 
 /// The promised or the observed value of a property.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum PropertyValue {
     /// The object exists.

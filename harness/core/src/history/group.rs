@@ -1,14 +1,14 @@
 //! Groups of operations in a history that fail together.
 
 use crate::schema1;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(from = "String", into = "String")]
-#[schemars(with = "String")]
+#[cfg_attr(test, schemars(with = "String"))]
 pub enum OperationGroup {
     /// A shard of a store, by the address of its first primary.
     Shard(String),

@@ -1,7 +1,6 @@
 //! One line of a history.
 
 use super::group::OperationGroup;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and
@@ -122,7 +121,8 @@ pub enum Reply {
 }
 
 /// How an operation ended, as far as its client can know.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     /// The system confirmed success.

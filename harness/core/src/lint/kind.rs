@@ -1,11 +1,11 @@
 //! Kinds of mistakes, as data that reports turn into sentences. They are serialized in recorded runs, so variants and
 //! fields must keep their names.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A mistake found in the manifests. Objects are named like `ConfigMap settings`; amounts are Kubernetes quantities.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum MistakeKind {
     /// The API rejects the object with this message.
@@ -229,14 +229,16 @@ pub enum MistakeKind {
 }
 
 /// CPU limits keep pods below their autoscaler's utilization target. Both values are percentages of the requests.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LimitedUse {
     pub percent: u64,
     pub awaited_percent: u64,
 }
 
 /// How an object refers to another.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Reference {
     /// The referring object's pods need the target.

@@ -4,7 +4,6 @@
 use super::endpoint::Endpoint;
 use super::workload::{PROBES, Workload, container_ports};
 use super::{Manifest, Manifests, is_tcp, list, target_port};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::net::Ipv4Addr;
@@ -12,7 +11,8 @@ use std::net::Ipv4Addr;
 const ACTIONS: [&str; 3] = ["httpGet", "tcpSocket", "grpc"];
 
 /// A port that no container of a workload's pods declares, though they declare others.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct UndeclaredPort {
     pub namespace: String,
     pub workload: String,
@@ -21,7 +21,8 @@ pub struct UndeclaredPort {
 }
 
 /// The source of a reference to a port number.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NamedBy {
     /// A Service that forwards its own `port` to the undeclared port.

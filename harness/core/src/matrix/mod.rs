@@ -9,13 +9,13 @@ pub mod probes;
 
 use crate::check::Outcome;
 use crate::contract::network::{Expected, Protocol};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
 /// The result of one probe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Seen {
     /// The target answered.
@@ -43,7 +43,8 @@ impl fmt::Display for Seen {
 }
 
 /// One source against one port of one destination. Both may be several pods.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cell {
     pub from: String,
     pub to: String,
@@ -65,7 +66,8 @@ pub struct Cell {
 }
 
 /// Why a cell did not hold, or was not judged.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CellFinding {
     /// `count` probes had a forbidden result; `example`, as `pod → address`, is one of them.
@@ -92,7 +94,8 @@ pub enum CellFinding {
 }
 
 /// Why a probe is inconclusive.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Doubt {
     /// Refused, which may be a closed port or a policy rejection.
@@ -106,7 +109,8 @@ pub enum Doubt {
 }
 
 /// Why there was nothing to probe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NotProbed {
     NoProbe,
@@ -117,7 +121,8 @@ pub enum NotProbed {
 }
 
 /// How NetworkPolicies treat a connection at one of its ends.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PolicyEffect {
     pub end: ConnectionEnd,
     pub effect: Effect,
@@ -126,7 +131,8 @@ pub struct PolicyEffect {
     pub policies: Vec<String>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ConnectionEnd {
     /// The end at which egress rules apply.
@@ -135,7 +141,8 @@ pub enum ConnectionEnd {
     Destination,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
     /// No policy selects this end, so it is open.
@@ -160,7 +167,8 @@ impl Cell {
 }
 
 /// All cells, grouped by source.
-#[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Matrix {
     pub cells: Vec<Cell>,
 }

@@ -2,11 +2,11 @@
 
 use super::{Connections, Observed};
 use crate::error::Error;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Why a proof is missing. Times are in microseconds, sizes in bytes.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Unproven {
     /// The scenario ended before the claim was checked.

@@ -1,11 +1,11 @@
 //! The operations around a point in time, formatted for reports.
 
 use crate::history::{Attempt, History, Operation, OperationGroup, Outcome, Reply};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Operations in order of their invocation.
-#[derive(Debug, Clone, Default, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Operations {
     pub shown: Vec<OperationSeen>,
     /// The number of omitted operations of the same client and group between those shown.
@@ -18,7 +18,8 @@ impl Operations {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct OperationSeen {
     /// Milliseconds since 1970.
     pub at_ms: u64,

@@ -11,11 +11,11 @@ mod series;
 pub use around::{Operations, around};
 pub use series::{Series, series};
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// An action of Gauntlet's on the system that is not a fault.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Action {
     /// Gauntlet requested the eviction of a pod.
@@ -23,7 +23,8 @@ pub enum Action {
 }
 
 /// A pod's observed state at one point in time.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PodSeen {
     pub namespace: String,
     pub pod: String,
@@ -36,7 +37,8 @@ pub struct PodSeen {
 }
 
 /// A summary of a pod's status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum PodState {
     /// Not scheduled yet.
@@ -75,7 +77,8 @@ impl PodState {
 }
 
 /// A Kubernetes Event.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KubernetesEvent {
     pub namespace: String,
     /// The involved object, as `Kind/name`.
@@ -89,7 +92,8 @@ pub struct KubernetesEvent {
 }
 
 /// One file of diagnostics in the run's folder.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DiagnosticsFile {
     /// Relative to the run's folder.
     pub path: String,

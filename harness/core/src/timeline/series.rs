@@ -2,13 +2,13 @@
 
 use crate::checkers::latency;
 use crate::history::{Attempt, History, OperationGroup, Outcome};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Per-second statistics of one client's operations, or of one group of them. All lists are of equal length; entry `n`
 /// starts at `from_ms + n * step_ms`.
-#[derive(Debug, Clone, PartialEq, JsonSchema, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Series {
     /// The store or pipeline that the client uses.
     pub client: String,
