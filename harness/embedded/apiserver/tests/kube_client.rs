@@ -124,12 +124,16 @@ async fn every_page_of_an_exact_list_is_of_the_requested_version() {
     for name in ["a", "b"] {
         maps.delete(name, &DeleteParams::default()).await.expect("it is deleted");
     }
-    let exact = ListParams::default().at(&version).matching(VersionMatch::Exact).limit(1);
-    let first = maps.list(&exact).await.expect("there is a page");
-    assert_eq!(first.metadata.resource_version, Some(version));
-    let token = first.metadata.continue_.expect("there is more");
-    let rest = maps.list(&ListParams::default().continue_token(&token)).await.expect("there is a page");
-    assert_eq!([first.items, rest.items].concat(), before.items);
+    let paged = ListParams::default().at(&version).limit(1);
+    for exact in [paged.clone().matching(VersionMatch::Exact), paged.clone()] {
+        let first = maps.list(&exact).await.expect("there is a page");
+        assert_eq!(first.metadata.resource_version.as_ref(), Some(&version));
+        let token = first.metadata.continue_.expect("there is more");
+        let rest = maps.list(&ListParams::default().continue_token(&token)).await.expect("there is a page");
+        assert_eq!([first.items, rest.items].concat(), before.items);
+    }
+    let newest = maps.list(&paged.matching(VersionMatch::NotOlderThan)).await.expect("there is a page");
+    assert_eq!(newest.items, []);
 }
 
 #[tokio::test]

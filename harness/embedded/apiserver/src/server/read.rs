@@ -78,7 +78,9 @@ fn snapshot(
         objects.retain(|o| ObjectKey::of(o) > after);
         return Ok((objects, revision));
     }
-    if query.version_match == "Exact" {
+    // Clients from before `resourceVersionMatch` ask for an exact version by setting a limit.
+    let is_paged_at_version = query.limit > 0 && !matches!(query.version.as_str(), "" | "0");
+    if query.version_match == "Exact" || (query.version_match.is_empty() && is_paged_at_version) {
         let revision = parse_version(&query.version)?;
         return Ok((at(revision, "The resourceVersion for the provided list is too old.")?, revision));
     }
