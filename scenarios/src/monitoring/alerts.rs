@@ -1,9 +1,9 @@
 //! Alert checks against a running Prometheus: no alert is active on a healthy system, and target-down alerts reach an
 //! Alertmanager.
 
+use super::excuses::{Excuses, Failure};
 use super::prometheus::{Prometheus, Side};
-use super::relabelings::LeftOut;
-use super::scrape::{Judge, SEEN_WITHIN, broken_unless_left_out};
+use super::scrape::{Judge, SEEN_WITHIN};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::finding::{AlertState, NotObserved};
@@ -44,7 +44,7 @@ impl Judge<'_> {
         let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
         for alert in &self.monitoring.alerts {
             let check = self.check(names::ALERT_SILENT, &alert.name);
-            self.ctx.record(silence(&check, alert, &rules, &metrics, &self.left_out));
+            self.ctx.record(silence(&check, alert, &rules, &metrics, &self.excuses));
         }
         Ok(())
     }
@@ -71,30 +71,32 @@ impl Judge<'_> {
                     let state = AlertState::OtherSeverity { severity, promised: alert.severity.clone() };
                     check.broken(Finding::Alert { state })
                 }
-                (Err(late), None) if has_answered.into_inner() => {
-                    broken_unless_left_out(&check, late.finding(None), &self.left_out)
-                }
+                (Err(late), None) if has_answered.into_inner() => self.excuses.judge(
+                    &check,
+                    Failure::SilentAlert { expression: &alert.expression },
+                    late.finding(None),
+                ),
                 (Err(late), None) => check.unknown(late.finding(None)),
             });
         }
     }
 }
 
-/// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`. An active
-/// alert is not judged if relabelings were `left_out`: they might have dropped or changed its series.
-fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, left_out: &[LeftOut]) -> CheckResult {
+/// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`.
+fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, excuses: &Excuses) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
     let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
     let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
-    let has_series = |rule: &&Value| {
-        words(&query(rule)).any(|word| metrics.as_array().is_some_and(|all| all.contains(&word.into())))
-    };
+    let exists = |word: &&str| metrics.as_array().is_some_and(|all| all.contains(&(*word).into()));
+    let has_series = |rule: &&Value| words(&query(rule)).any(|word| exists(&word));
     match own.iter().find(|rule| rule["state"] != "inactive") {
-        Some(rule) => broken_unless_left_out(
-            check,
-            Finding::Alert { state: AlertState::On { expression: query(rule) } },
-            left_out,
-        ),
+        Some(rule) => {
+            let expression = &query(rule);
+            // Gauntlet serves the `kube_*` series itself, without relabelings.
+            let reads_scraped_series = words(expression).filter(exists).any(|metric| !metric.starts_with("kube_"));
+            let finding = Finding::Alert { state: AlertState::On { expression: expression.clone() } };
+            excuses.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
+        }
         None if own.is_empty() => check.broken(Finding::Alert { state: AlertState::NoRule }),
         None if own.iter().any(has_series) => check.held(Finding::AsExpected),
         None => check.not_judged(Finding::not_observed(NotObserved::NoSeries { alert: alert.name.clone() })),
@@ -138,7 +140,7 @@ pub fn is_about_targets(expression: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::monitoring::relabelings::Changes;
+    use crate::monitoring::relabelings::{Changes, LeftOut};
     use gauntlet_core::{Outcome, yaml};
     use serde_json::json;
 
@@ -157,21 +159,27 @@ mod tests {
             (vec![rule("Other", "inactive")], json!(["shop_up"]), Outcome::Broken),
         ] {
             let rules = json!({"groups": [{"rules": rules}]});
-            assert_eq!(silence(&check, &alert(), &rules, &metrics, &[]).outcome, expected, "{rules} {metrics}");
+            assert_eq!(
+                silence(&check, &alert(), &rules, &metrics, &Excuses::default()).outcome,
+                expected,
+                "{rules} {metrics}"
+            );
         }
     }
 
     #[test]
-    fn left_out_relabelings_excuse_an_active_alert_but_not_a_missing_rule() {
+    fn a_left_out_filter_excuses_only_an_active_alert_on_scraped_series() {
         let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
-        let left_out = [LeftOut { label: "zone".to_owned(), changes: Changes::Targets }];
-        for (name, state, expected) in [
-            ("ShopDown", "firing", Outcome::NotJudged),
-            ("ShopDown", "inactive", Outcome::Held),
-            ("Other", "inactive", Outcome::Broken),
+        let excuses = Excuses::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
+        let metrics = json!(["shop_up", "kube_pod_info"]);
+        for (query, state, expected) in [
+            ("shop_up == 0", "firing", Outcome::NotJudged),
+            ("shop_up == 0", "inactive", Outcome::Held),
+            ("kube_pod_info > 0", "firing", Outcome::Broken),
+            ("absent(typo)", "firing", Outcome::Broken),
         ] {
-            let rules = json!({"groups": [{"rules": [{"name": name, "query": "shop_up == 0", "state": state}]}]});
-            assert_eq!(silence(&check, &alert(), &rules, &json!(["shop_up"]), &left_out).outcome, expected, "{rules}");
+            let rules = json!({"groups": [{"rules": [{"name": "ShopDown", "query": query, "state": state}]}]});
+            assert_eq!(silence(&check, &alert(), &rules, &metrics, &excuses).outcome, expected, "{rules}");
         }
     }
 

@@ -17,8 +17,9 @@ static DIALECT: LazyLock<Regex> = LazyLock::new(|| {
         r"\\Q.*?(?:\\E|$)",
         r"\\[pPx]\{[^}]*\}",
         r"\\.",
-        r"\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]",
-        r"\{(?:\d+(?:,\d*)?\})?",
+        r"\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]",
+        // A count with a leading zero is literal text.
+        r"\{(?:(?:0|[1-9]\d*)(?:,(?:0|[1-9]\d*)?)?\})?",
     ];
     Regex::new(&parts.join("|")).expect("a valid pattern")
 });
@@ -55,14 +56,18 @@ pub struct LeftOut {
 }
 
 /// What a rule may change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Changes {
     /// Which targets are scraped.
     Targets,
     /// The URL of a target.
     Url,
-    /// Only labels or samples.
-    Series,
+    /// Which samples are kept.
+    Samples,
+    /// This label.
+    Label(String),
+    /// Labels whose names depend on the unknown one.
+    UnknownLabels,
 }
 
 /// Prefixes of the labels that service discovery may give this monitor's targets and that `discovery` does not model.
@@ -103,7 +108,8 @@ pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
             rules.of_samples.push(relabel_config(rule));
             continue;
         };
-        rules.left_out.push(LeftOut { label: label.to_owned(), changes: Changes::Series });
+        let changes = if is_filter(rule) { Changes::Samples } else { changed_labels(rule) };
+        rules.left_out.push(LeftOut { label: label.to_owned(), changes });
         written.extend(output(rule));
     }
     rules
@@ -152,8 +158,13 @@ fn changes(rule: &Value) -> Changes {
     match output(rule) {
         _ if is_filter(rule) => Changes::Targets,
         Some(label) if is_of_url(label) => Changes::Url,
-        _ => Changes::Series,
+        _ => changed_labels(rule),
     }
+}
+
+fn changed_labels(rule: &Value) -> Changes {
+    let label = output(rule).filter(|label| is_label_name(label));
+    label.map_or(Changes::UnknownLabels, |label| Changes::Label(label.to_owned()))
 }
 
 /// Converts the operator's `RelabelConfig` to Prometheus's field names. Empty fields are omitted, so that their defaults
@@ -252,7 +263,7 @@ fn invalid_repetition(pattern: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use super::Changes::{Series, Targets, Url};
+    use super::Changes::{Label, Samples, Targets, UnknownLabels, Url};
     use super::*;
     use serde_json::json;
 
@@ -267,17 +278,18 @@ mod tests {
             (json!([keep("__meta_kubernetes_namespace_label_team"), keep("container")]), 1, vec![Targets]),
             (json!([keep("__meta_kubernetes_endpointslice_port_name")]), 0, vec![Targets]),
             (json!([copy("__address__")]), 0, vec![Url]),
-            (json!([keep("node"), copy("node"), keep("node")]), 1, vec![Series, Targets]),
-            (json!([map, keep("zone"), keep("container")]), 1, vec![Series, Targets]),
+            (json!([keep("node"), copy("node"), keep("node")]), 1, vec![Label("node".to_owned()), Targets]),
+            (json!([map, keep("zone"), keep("container")]), 1, vec![UnknownLabels, Targets]),
         ] {
             let found = rules(&monitor, &json!({"relabelings": relabelings}));
-            let left_out: Vec<Changes> = found.left_out.iter().map(|rule| rule.changes).collect();
+            let left_out: Vec<Changes> = found.left_out.iter().map(|rule| rule.changes.clone()).collect();
             assert_eq!((found.of_targets.len(), left_out), (applied, expected), "{relabelings}");
         }
         for first in [copy("node"), map] {
             let endpoint = json!({"relabelings": [first], "metricRelabelings": [keep("node"), keep("__name__")]});
             let found = rules(&monitor, &endpoint);
             assert_eq!((found.of_samples.len(), found.left_out.len()), (1, 2), "{first}");
+            assert_eq!(found.left_out[1].changes, Samples);
         }
     }
 
@@ -324,7 +336,7 @@ mod tests {
         for valid in ["go_.*", r"([^:]+)(?::\d+)?;(\d{2,5})", r"[\w-.]+", "/users/{id}", r"\Q(\E", "[[]", r"\{a"] {
             assert_eq!(invalid_regex(valid), None, "{valid}");
         }
-        for valid in ["a*?b??", "a{1000}", r"\*+[+]*", "(?i)a+(?:b*)+", "a+{id}"] {
+        for valid in ["a*?b??", "a{1000}", r"\*+[+]*", "(?i)a+(?:b*)+", "a+{id}", "[[:^alnum:]*+]", "a+{01}"] {
             assert_eq!(invalid_regex(valid), None, "{valid}");
         }
         for invalid in [

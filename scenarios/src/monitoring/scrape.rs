@@ -4,6 +4,7 @@
 //! promised time.
 
 use super::alerts::{is_about_targets, words};
+use super::excuses::{Excuses, Failure, not_applied};
 use super::prometheus::{Prometheus, Settings, Side};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
@@ -64,8 +65,10 @@ impl Scenario for MonitoringScrape {
         let rules = rules(ctx.deployed_objects());
         let settings = settings(ctx, monitoring, &rules).await?;
         let place = place(deployment, monitoring);
-        let left_out = monitors(ctx.deployed_objects()).flat_map(|(_, it)| relabelings::left_out(it)).collect();
-        let judge = Judge { ctx, monitoring, left_out };
+        let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
+        let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
+        let excuses = Excuses::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
+        let judge = Judge { ctx, monitoring, excuses };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, why) in &rejected {
             ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(Finding::message(why)));
@@ -137,8 +140,7 @@ fn place(deployment: Deployment<'_>, monitoring: &Monitoring) -> Place {
 pub(super) struct Judge<'a> {
     pub ctx: &'a ScenarioContext,
     pub monitoring: &'a Monitoring,
-    /// The relabelings of all monitors that are not applied.
-    pub left_out: Vec<LeftOut>,
+    pub excuses: Excuses,
 }
 
 impl Judge<'_> {
@@ -204,11 +206,7 @@ impl Judge<'_> {
                         metric: metric.name.clone(),
                     })));
                 }
-                Err(late) => {
-                    // A filter can only remove series.
-                    let may_add = self.left_out.iter().filter(|rule| rule.changes != Changes::Targets);
-                    self.ctx.record(broken_unless_left_out(&check, late.finding(None), may_add));
-                }
+                Err(late) => self.ctx.record(self.excuses.judge(&check, Failure::MissingMetric, late.finding(None))),
             }
         }
     }
@@ -239,28 +237,13 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
         // Where no target answers, a filter leaves failing targets or none.
         Changes::Targets => found.has_answers,
         Changes::Url => found.has_targets,
-        Changes::Series => false,
+        Changes::Samples | Changes::Label(_) | Changes::UnknownLabels => false,
     });
     match failure {
         Some(finding) if !may_be_caused => check.broken(finding),
         None if left_out.is_empty() => check.held(Finding::AsExpected),
         _ => check.not_judged(not_applied(left_out)),
     }
-}
-
-/// The result of a failure, given the left-out rules that may have caused it: with any, it is not judged.
-pub(super) fn broken_unless_left_out<'a>(
-    check: &Check,
-    failure: Finding,
-    causes: impl IntoIterator<Item = &'a LeftOut>,
-) -> CheckResult {
-    let mut causes = causes.into_iter().peekable();
-    if causes.peek().is_none() { check.broken(failure) } else { check.not_judged(not_applied(causes)) }
-}
-
-fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding {
-    let labels: BTreeSet<String> = rules.into_iter().map(|rule| rule.label.clone()).collect();
-    Finding::not_observed(NotObserved::RelabelingsLeftOut { labels: labels.into_iter().collect() })
 }
 
 /// Whether a series belongs to a metric: a histogram has several.
@@ -353,8 +336,8 @@ mod tests {
         for (fails, found, left_out, expected) in [
             (false, answering, vec![], Outcome::Held),
             (true, answering, vec![], Outcome::Broken),
-            (false, answering, rule(Changes::Series), Outcome::NotJudged),
-            (true, answering, rule(Changes::Series), Outcome::Broken),
+            (false, answering, rule(Changes::Samples), Outcome::NotJudged),
+            (true, answering, rule(Changes::Samples), Outcome::Broken),
             (true, answering, rule(Changes::Targets), Outcome::NotJudged),
             (true, silent, rule(Changes::Targets), Outcome::Broken),
             (true, silent, rule(Changes::Url), Outcome::NotJudged),

@@ -1,0 +1,121 @@
+//! Decides whether a relabeling that was left out may have caused a missing metric or a wrong alert. Such a failure is
+//! not judged; every other one breaks its promise. Pure.
+
+use super::alerts::words;
+use super::relabelings::{Changes, LeftOut};
+use gauntlet_core::finding::NotObserved;
+use gauntlet_core::manifests::list;
+use gauntlet_core::{Check, CheckResult, Finding};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// The label that holds the name of a metric.
+const NAME: &str = "__name__";
+
+/// What went wrong.
+#[derive(Debug, Clone, Copy)]
+pub enum Failure<'a> {
+    MissingMetric,
+    /// An alert with this expression is active on the healthy system.
+    ActiveAlert {
+        expression: &'a str,
+        reads_scraped_series: bool,
+    },
+    /// An alert with this expression does not fire while all targets are unreachable.
+    SilentAlert {
+        expression: &'a str,
+    },
+}
+
+/// The left-out relabelings of the monitors that have targets.
+#[derive(Debug, Default)]
+pub struct Excuses {
+    left_out: Vec<LeftOut>,
+    /// The name and the expression of each recording rule, in the order of evaluation.
+    recorded: Vec<(String, String)>,
+}
+
+impl Excuses {
+    /// `rules` are the deployment's rule groups.
+    pub fn new(left_out: Vec<LeftOut>, rules: &Value) -> Self {
+        let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
+        let recorded = |rule: &Value| Some((rule["record"].as_str()?.to_owned(), rule["expr"].as_str()?.to_owned()));
+        Self { left_out, recorded: all.filter_map(recorded).collect() }
+    }
+
+    /// The result of a failed check: broken, or not judged if a left-out relabeling may be the cause.
+    pub fn judge(&self, check: &Check, failure: Failure<'_>, finding: Finding) -> CheckResult {
+        let causes: Vec<&LeftOut> = self.left_out.iter().filter(|it| self.may_cause(&it.changes, failure)).collect();
+        if causes.is_empty() { check.broken(finding) } else { check.not_judged(not_applied(causes)) }
+    }
+
+    fn may_cause(&self, changes: &Changes, failure: Failure<'_>) -> bool {
+        match (changes, failure) {
+            (Changes::Label(label), Failure::MissingMetric | Failure::ActiveAlert { .. }) if label == NAME => true,
+            (Changes::Label(label), Failure::ActiveAlert { expression, .. } | Failure::SilentAlert { expression }) => {
+                self.words_behind(expression).contains(label.as_str())
+            }
+            (Changes::Url, Failure::MissingMetric | Failure::ActiveAlert { .. }) => true,
+            (
+                Changes::Targets | Changes::Samples | Changes::UnknownLabels,
+                Failure::ActiveAlert { reads_scraped_series, .. },
+            ) => reads_scraped_series,
+            (Changes::UnknownLabels, Failure::SilentAlert { .. }) => true,
+            // Without a filter there are only more series, and the URL of an unreachable target does not matter.
+            _ => false,
+        }
+    }
+
+    /// The words of an expression and of the recording rules that it reads, directly or through later ones.
+    fn words_behind<'a>(&'a self, expression: &'a str) -> BTreeSet<&'a str> {
+        let mut found: BTreeSet<&str> = words(expression).collect();
+        for (name, recorded) in self.recorded.iter().rev() {
+            if found.contains(name.as_str()) {
+                found.extend(words(recorded));
+            }
+        }
+        found
+    }
+}
+
+/// Why a check that depends on these rules is not judged.
+pub fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding {
+    let labels: BTreeSet<String> = rules.into_iter().map(|rule| rule.label.clone()).collect();
+    Finding::not_observed(NotObserved::RelabelingsLeftOut { labels: labels.into_iter().collect() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome::{Broken, NotJudged};
+    use gauntlet_core::names;
+    use serde_json::json;
+
+    #[test]
+    fn a_left_out_rule_excuses_only_what_it_may_cause() {
+        let check = Check::new("monitoring.scrape", names::ALERT_SILENT, "monitoring");
+        let rules = json!({"groups": [{"rules": [{"record": "zone:up", "expr": "sum by (zone) (up)"}]}]});
+        let label = |name: &str| Changes::Label(name.to_owned());
+        let active = |expression, reads_scraped_series| Failure::ActiveAlert { expression, reads_scraped_series };
+        let silent = |expression| Failure::SilentAlert { expression };
+        for (changes, failure, expected) in [
+            (label("zone"), Failure::MissingMetric, Broken),
+            (label(NAME), Failure::MissingMetric, NotJudged),
+            (Changes::Url, Failure::MissingMetric, NotJudged),
+            (Changes::Samples, Failure::MissingMetric, Broken),
+            (label("zone"), active("up == 0", true), Broken),
+            (label("zone"), active("absent(up{zone=\"a\"})", true), NotJudged),
+            (label("zone"), active("count(zone:up) < 2", true), NotJudged),
+            (Changes::Targets, active("up == 0", true), NotJudged),
+            (Changes::Targets, active("vector(1)", false), Broken),
+            (label("zone"), silent("up{job=\"typo\"} == 0"), Broken),
+            (label("zone"), silent("up{zone=\"a\"} == 0"), NotJudged),
+            (Changes::Targets, silent("up{job=\"typo\"} == 0"), Broken),
+            (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), NotJudged),
+        ] {
+            let excuses = Excuses::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
+            let result = excuses.judge(&check, failure, Finding::message("wrong"));
+            assert_eq!(result.outcome, expected, "{changes:?} {failure:?}");
+        }
+    }
+}
