@@ -38,6 +38,16 @@ struct Warning {
     seen: Vec<Timestamp>,
 }
 
+impl Warning {
+    /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
+    fn is_about(&self, workload: &Workload) -> bool {
+        match (self.kind.as_str(), workload.kind.as_str()) {
+            ("ReplicaSet", "Deployment") => self.name.rsplit_once('-').is_some_and(|(name, _)| name == workload.name),
+            (kind, its_kind) => kind == its_kind && self.name == workload.name,
+        }
+    }
+}
+
 /// Repeated warnings about one workload or object.
 #[derive(Debug, Default)]
 pub struct Repeated {
@@ -78,7 +88,7 @@ impl Warnings {
         known.seen.push(now);
     }
 
-    /// The warnings repeated since `since`, by workload, or by object for objects other than pods.
+    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none.
     pub fn repeated(
         &self,
         workloads: &[Workload],
@@ -97,7 +107,10 @@ impl Warnings {
                 pods.any(|pod| pod.namespace().as_ref() == Some(&warning.namespace) && pod.name_any() == warning.name)
             };
             let is_in_same_namespace = |workload: &Workload| workload.namespace == warning.namespace;
-            let whose = match workloads.iter().filter(|_| is_pod).find(has_it) {
+            let is_its_controller = |workload: &&Workload| is_in_same_namespace(workload) && warning.is_about(workload);
+            let workload =
+                if is_pod { workloads.iter().find(has_it) } else { workloads.iter().find(is_its_controller) };
+            let whose = match workload {
                 Some(workload) => workload.name.clone(),
                 // A deleted pod, or an object that is not part of the deployment.
                 None if is_pod || !workloads.iter().any(is_in_same_namespace) => continue,
@@ -107,10 +120,7 @@ impl Warnings {
             let repeated = repeated.entry(whose).or_default();
             repeated.namespace.clone_from(&warning.namespace);
             repeated.messages.insert(about, warning.text.clone());
-            let is_it = |workload: &Workload| {
-                is_in_same_namespace(workload) && workload.kind == warning.kind && workload.name == warning.name
-            };
-            repeated.is_of_workload |= is_pod || workloads.iter().any(is_it);
+            repeated.is_of_workload |= workload.is_some();
             if is_pod {
                 repeated.pods.insert(warning.name.clone());
             } else {
@@ -137,12 +147,17 @@ mod tests {
     #[test]
     fn warnings_about_a_controller_concern_its_workload() {
         let at = |second: i64| Timestamp::from_second(second).unwrap();
-        let workloads = [Workload::new("StatefulSet", "shop", "db")];
-        for (kind, is_of_workload) in [("StatefulSet", true), ("Service", false)] {
+        let workloads = [Workload::new("StatefulSet", "shop", "db"), Workload::new("Deployment", "shop", "web")];
+        for (kind, name, subject, is_of_workload) in [
+            ("StatefulSet", "db", "db", true),
+            ("Service", "db", "db", false),
+            ("ReplicaSet", "web-5d76d8d7b", "web", true),
+            ("ReplicaSet", "web-api-5d76d8d7b", "web-api-5d76d8d7b", false),
+        ] {
             let mut warnings = Warnings::default();
-            (3..5).for_each(|count| warnings.notice(&event(kind, "db", "FailedCreate", count), at(count.into())));
+            (3..5).for_each(|count| warnings.notice(&event(kind, name, "FailedCreate", count), at(count.into())));
             let repeated = warnings.repeated(&workloads, &Snapshot::default(), at(0));
-            assert_eq!(repeated["db"].is_of_workload, is_of_workload, "{kind}");
+            assert_eq!(repeated[subject].is_of_workload, is_of_workload, "{kind} {name}");
         }
     }
 
