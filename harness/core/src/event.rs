@@ -425,7 +425,7 @@ mod tests {
     /// `UPDATE_SCHEMA=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown fields,
     /// as readers should. A change that existing readers would misinterpret needs a new schema version instead.
     ///
-    /// Only tests derive `JsonSchema`, which keeps it out of the program's build.
+    /// This crate derives `JsonSchema` only for tests, which shortens the program's build.
     #[test]
     fn the_published_schema_is_that_of_the_events() {
         let published = format!("{}/../../reports/schema/events-{SCHEMA}.schema.json", env!("CARGO_MANIFEST_DIR"));
