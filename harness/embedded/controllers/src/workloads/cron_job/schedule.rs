@@ -1,4 +1,8 @@
 //! When a CronJob fires.
+//!
+//! A schedule matches every instant whose wall-clock time fits, as in `robfig/cron`, which Kubernetes uses: a time that
+//! daylight saving skips does not fire that day, and a time that it repeats fires twice. `croner` fires once in both
+//! cases, so it is given one fixed offset at a time.
 
 use chrono::{DateTime, FixedOffset, SecondsFormat, TimeDelta, Utc};
 use croner::Cron;
@@ -6,8 +10,13 @@ use croner::parser::{CronParser, Seconds, Year};
 use embedded_apimachinery::object::str_at;
 use embedded_apimachinery::{time_zone, timestamp};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, Zoned};
 use serde_json::Value;
+
+const SECOND: SignedDuration = SignedDuration::from_secs(1);
+
+/// How many changes of the offset a search passes: twenty years of daylight saving.
+const MOST_TRANSITIONS: usize = 40;
 
 pub struct Schedule {
     rule: Rule,
@@ -55,7 +64,7 @@ impl Schedule {
     /// The first scheduled time after `after`.
     pub fn next(&self, after: DateTime<Utc>) -> Option<DateTime<Utc>> {
         match &self.rule {
-            Rule::Cron(cron) => utc(&cron.find_next_occurrence(&self.zoned(after)?, false).ok()?),
+            Rule::Cron(cron) => utc(self.first_match(cron, instant(after)?.checked_add(SECOND).ok()?)?),
             Rule::Every(every) => after.checked_add_signed(*every),
         }
     }
@@ -66,7 +75,7 @@ impl Schedule {
         let gap = (self.next(first)? - first).num_seconds().max(1);
         let missed = (now - first).num_seconds() / gap + 1;
         let at = match &self.rule {
-            Rule::Cron(cron) => utc(&cron.find_previous_occurrence(&self.zoned(now)?, true).ok()?)?.max(first),
+            Rule::Cron(cron) => utc(self.last_match(cron, instant(now)?)?)?.max(first),
             Rule::Every(_) => timestamp::later(first, gap * (missed - 1)),
         };
         Some(Due { at, missed })
@@ -74,19 +83,49 @@ impl Schedule {
 
     /// Formats a time for the annotation of Jobs, in the schedule's time zone.
     pub fn local(&self, time: DateTime<Utc>) -> String {
-        let offset = self.zoned(time).and_then(|zoned| FixedOffset::east_opt(zoned.offset().seconds()));
+        let offset = instant(time).and_then(|time| FixedOffset::east_opt(self.zone.to_offset(time).seconds()));
         let local = offset.map_or(time.fixed_offset(), |offset| time.with_timezone(&offset));
         local.to_rfc3339_opts(SecondsFormat::Secs, true)
     }
 
-    /// A time in the schedule's time zone, in whole seconds. `None` after the year 9999.
-    fn zoned(&self, time: DateTime<Utc>) -> Option<Zoned> {
-        Some(Timestamp::from_second(time.timestamp()).ok()?.to_zoned(self.zone.clone()))
+    /// The first match at or after `from`.
+    fn first_match(&self, cron: &Cron, mut from: Timestamp) -> Option<Timestamp> {
+        for _ in 0..MOST_TRANSITIONS {
+            let found = cron.find_next_occurrence(&self.at_fixed_offset(from), true).ok()?.timestamp();
+            match self.zone.following(from).next().map(|transition| transition.timestamp()) {
+                Some(transition) if transition <= found => from = transition,
+                _ => return Some(found),
+            }
+        }
+        None
+    }
+
+    /// The last match at or before `until`.
+    fn last_match(&self, cron: &Cron, mut until: Timestamp) -> Option<Timestamp> {
+        for _ in 0..MOST_TRANSITIONS {
+            let found = cron.find_previous_occurrence(&self.at_fixed_offset(until), true).ok()?.timestamp();
+            let mut transitions = self.zone.preceding(until.checked_add(SECOND).ok()?);
+            match transitions.next().map(|transition| transition.timestamp()) {
+                Some(transition) if found < transition => until = transition.checked_sub(SECOND).ok()?,
+                _ => return Some(found),
+            }
+        }
+        None
+    }
+
+    /// A time in a zone that always has the offset that the schedule's zone has at that time.
+    fn at_fixed_offset(&self, time: Timestamp) -> Zoned {
+        time.to_zoned(TimeZone::fixed(self.zone.to_offset(time)))
     }
 }
 
-fn utc(time: &Zoned) -> Option<DateTime<Utc>> {
-    DateTime::from_timestamp(time.timestamp().as_second(), 0)
+/// A time in whole seconds. `None` after the year 9999.
+fn instant(time: DateTime<Utc>) -> Option<Timestamp> {
+    Timestamp::from_second(time.timestamp()).ok()
+}
+
+fn utc(time: Timestamp) -> Option<DateTime<Utc>> {
+    DateTime::from_timestamp(time.as_second(), 0)
 }
 
 fn parse_cron(text: &str) -> Result<Cron, Problem> {
@@ -156,6 +195,28 @@ mod tests {
         ] {
             let expected = expected.map(|(time, missed)| Due { at: at(time), missed });
             assert_eq!(schedule(text, "").due(at(since), at(now)), expected, "{text} at {now}");
+        }
+    }
+
+    /// In Berlin, 02:00 to 03:00 is skipped on 31 March 2030 and repeated on 27 October, both at 01:00 UTC.
+    #[test]
+    fn a_skipped_time_does_not_fire_and_a_repeated_time_fires_twice() {
+        for (text, times) in [
+            ("30 2 * * *", &["2030-03-30T01:30:00Z", "2030-04-01T00:30:00Z"][..]),
+            ("30 2 * * *", &["2030-10-27T00:30:00Z", "2030-10-27T01:30:00Z", "2030-10-28T01:30:00Z"]),
+            ("0 3 * * *", &["2030-03-30T02:00:00Z", "2030-03-31T01:00:00Z", "2030-04-01T01:00:00Z"]),
+            ("0 * * * *", &["2030-10-27T00:00:00Z", "2030-10-27T01:00:00Z", "2030-10-27T02:00:00Z"]),
+            ("0 0 29 2 *", &["2028-02-28T23:00:00Z", "2032-02-28T23:00:00Z"]),
+        ] {
+            let schedule = schedule(text, "Europe/Berlin");
+            let long_before = at(times[0]) - TimeDelta::days(2);
+            for pair in times.windows(2) {
+                let (earlier, later) = (at(pair[0]), at(pair[1]));
+                assert_eq!(schedule.next(earlier), Some(later), "{text} after {earlier}");
+                for (now, expected) in [(later - TimeDelta::seconds(1), earlier), (later, later)] {
+                    assert_eq!(schedule.due(long_before, now).map(|due| due.at), Some(expected), "{text} at {now}");
+                }
+            }
         }
     }
 
