@@ -42,10 +42,17 @@ impl Warning {
     /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
     fn is_about(&self, workload: &Workload) -> bool {
         match (self.kind.as_str(), workload.kind.as_str()) {
-            ("ReplicaSet", "Deployment") => self.name.rsplit_once('-').is_some_and(|(name, _)| name == workload.name),
+            ("ReplicaSet", "Deployment") => {
+                self.name.rsplit_once('-').is_some_and(|(name, hash)| name == workload.name && is_template_hash(hash))
+            }
             (kind, its_kind) => kind == its_kind && self.name == workload.name,
         }
     }
+}
+
+/// Whether Kubernetes can have made this as the hash of a pod template. It encodes each decimal digit as one of these.
+fn is_template_hash(text: &str) -> bool {
+    text.chars().all(|letter| "456789bcdf".contains(letter))
 }
 
 /// Repeated warnings about one workload or object.
@@ -153,6 +160,7 @@ mod tests {
             ("Service", "db", "db", false),
             ("ReplicaSet", "web-5d76d8d7b", "web", true),
             ("ReplicaSet", "web-api-5d76d8d7b", "web-api-5d76d8d7b", false),
+            ("ReplicaSet", "web-old", "web-old", false),
         ] {
             let mut warnings = Warnings::default();
             (3..5).for_each(|count| warnings.notice(&event(kind, name, "FailedCreate", count), at(count.into())));
