@@ -58,10 +58,6 @@ promises:
     says: Streams are replicated to all three servers; acknowledged messages are not lost
     reference: cordum.md, 4. NATS Clustering, JetStream Durability
     overlays: [production]
-  - id: nats.consensus
-    says: Two of three NATS servers are a quorum and go on; without one nothing is acknowledged, and nothing is lost
-    reference: cordum.md, 9. Scaling, PodDisruptionBudgets
-    overlays: [production]
   - id: redis.cluster
     says: Six Redis nodes form a cluster of three masters and three replicas over mutual TLS, with AOF
     reference: cordum.md, 5. Redis Clustering, Configuration
@@ -96,6 +92,10 @@ promises:
     overlays: [production]
   - id: budget.services
     says: At most one pod of each critical service is disrupted at a time
+    reference: cordum.md, 9. Scaling, PodDisruptionBudgets
+    overlays: [production]
+  - id: nats.consensus
+    says: Two of three NATS servers are a quorum and go on; without one nothing is acknowledged, and nothing is lost
     reference: cordum.md, 9. Scaling, PodDisruptionBudgets
     overlays: [production]
   - id: nats.quorum
