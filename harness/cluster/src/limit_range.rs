@@ -2,15 +2,22 @@
 
 use crate::access::Access;
 use gauntlet_core::Error;
+use gauntlet_core::conformance::quantity;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use serde_json::{Value, json};
+use serde_json::Value;
+use std::collections::BTreeMap;
 
-/// The pods with the smallest resources that their namespaces' LimitRanges admit, since Gauntlet's pods share quotas
-/// with the system under test. If a range sets a minimum, they request it. If it bounds containers in another way, the
-/// range's defaults apply, which lie within its bounds (Kubernetes, `pkg/apis/core/v1/defaults.go`).
+/// The resources that are fitted, each with the number of units in a quantity of 1: amounts are millicores or bytes.
+const RESOURCES: [(&str, f64); 3] = [("cpu", 1000.0), ("memory", 1.0), ("ephemeral-storage", 1.0)];
+
+const MEBIBYTE: u128 = 1 << 20;
+
+/// The pods with their requests and limits changed no more than their namespaces' LimitRanges require. The defaults of
+/// a range are usually larger, and Gauntlet's pods share quotas with the system under test.
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
@@ -20,41 +27,172 @@ pub async fn obeyed(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>,
     for pod in &mut pods {
         let namespace = pod["metadata"]["namespace"].as_str().map(str::to_owned);
         let here = ranges.items.iter().filter(|range| range.namespace() == namespace);
-        let limits = here.filter_map(|range| range.spec.as_ref()).flat_map(|spec| &spec.limits);
-        limits.filter(|limit| limit.type_ == "Container").for_each(|limit| fit(pod, limit));
+        let items: Vec<LimitRangeItem> =
+            here.filter_map(|range| range.spec.clone()).flat_map(|spec| spec.limits).collect();
+        fit(pod, &items);
     }
     Ok(pods)
 }
 
-fn fit(pod: &mut Value, limit: &LimitRangeItem) {
-    let is_bounded = limit.max.is_some() || limit.max_limit_request_ratio.is_some();
-    for container in pod["spec"]["containers"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
-        match &limit.min {
-            _ if is_bounded => drop(container.remove("resources")),
-            Some(min) => drop(container.insert("resources".to_owned(), json!({"requests": min}))),
-            None => {}
+/// What all LimitRanges of a namespace demand of one resource of one container.
+#[derive(Debug, Default)]
+struct Bounds {
+    min: u128,
+    max: Option<u128>,
+    /// The limit of a container that names none.
+    default_limit: Option<u128>,
+    /// The largest ratio of limit to request, in thousandths; at least 1000.
+    ratio: Option<u128>,
+}
+
+impl Bounds {
+    /// The containers of a pod share the bounds of type `Pod` equally: in Gauntlet's pods all have the same resources.
+    fn of(items: &[LimitRangeItem], resource: &str, scale: f64, containers: u128) -> Self {
+        let read = |amounts: &Option<BTreeMap<String, Quantity>>, scale: f64| -> Option<u128> {
+            amount(&amounts.as_ref()?.get(resource)?.0, scale)
+        };
+        let smaller = |one: Option<u128>, other: Option<u128>| one.into_iter().chain(other).min();
+        let mut bounds = Self::default();
+        for item in items {
+            let shares = match item.type_.as_str() {
+                "Container" => 1,
+                "Pod" => containers.max(1),
+                _ => continue,
+            };
+            let ratio = read(&item.max_limit_request_ratio, 1000.0).map(|ratio| ratio.max(1000));
+            bounds.min = bounds.min.max(read(&item.min, scale).unwrap_or(0).div_ceil(shares));
+            bounds.max = smaller(bounds.max, read(&item.max, scale).map(|max| max / shares));
+            bounds.default_limit = bounds.default_limit.or(read(&item.default, scale));
+            bounds.ratio = smaller(bounds.ratio, ratio);
         }
+        bounds
+    }
+
+    /// The admitted request and limit that are nearest to the given ones.
+    ///
+    /// A missing limit is filled in here, since a default may be below the request, and a maximum or a ratio requires
+    /// a limit. A ratio raises the request: a lower limit could get the container killed, and the defaults of a range
+    /// need not obey its ratio.
+    fn nearest(&self, request: Option<u128>, limit: Option<u128>) -> (Option<u128>, Option<u128>) {
+        let least = request.unwrap_or(0).max(self.min);
+        let by_ratio = self.ratio.map(|ratio| least * (ratio / 1000)).filter(|limit| *limit > 0);
+        let Some(limit) = limit.or(self.default_limit).or(self.max).or(by_ratio) else {
+            return ((least > 0).then_some(least), None);
+        };
+        let limit = limit.max(self.min).min(self.max.unwrap_or(u128::MAX));
+        let least = least.max(self.ratio.map_or(0, |ratio| (limit * 1000).div_ceil(ratio)));
+        (Some(least.min(limit)), Some(limit))
+    }
+}
+
+fn fit(pod: &mut Value, items: &[LimitRangeItem]) {
+    let Some(containers) = pod.pointer_mut("/spec/containers").and_then(Value::as_array_mut) else { return };
+    for (resource, scale) in RESOURCES {
+        let bounds = Bounds::of(items, resource, scale, containers.len() as u128);
+        for container in containers.iter_mut() {
+            let [own_request, own_limit] = ["requests", "limits"]
+                .map(|field| container["resources"][field][resource].as_str().and_then(|text| amount(text, scale)));
+            let (request, limit) = bounds.nearest(own_request, own_limit);
+            for (field, own, fitted) in [("requests", own_request, request), ("limits", own_limit, limit)] {
+                if let Some(fitted) = fitted.filter(|fitted| own != Some(*fitted)) {
+                    container["resources"][field][resource] = Value::from(written(resource, fitted));
+                }
+            }
+        }
+    }
+}
+
+fn amount(text: &str, scale: f64) -> Option<u128> {
+    quantity::parse(text).map(|number| (number * scale).round() as u128)
+}
+
+/// An amount as a quantity.
+fn written(resource: &str, amount: u128) -> String {
+    match (resource, amount / MEBIBYTE, amount % MEBIBYTE) {
+        ("cpu", _, _) => format!("{amount}m"),
+        (_, mebibytes @ 1.., 0) => format!("{mebibytes}Mi"),
+        _ => amount.to_string(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    /// The resources of the last of `containers` equal containers. Items without a type are of type `Container`.
+    fn fitted(own: &Value, containers: usize, items: &Value) -> Value {
+        let typed = |item: &Value| -> LimitRangeItem {
+            let mut item = item.clone();
+            if item["type"].is_null() {
+                item["type"] = json!("Container");
+            }
+            serde_json::from_value(item).unwrap()
+        };
+        let items: Vec<LimitRangeItem> = items.as_array().unwrap().iter().map(typed).collect();
+        let all = vec![json!({"resources": own}); containers];
+        let mut pod = json!({"spec": {"containers": all}});
+        fit(&mut pod, &items);
+        pod["spec"]["containers"][containers - 1]["resources"].clone()
+    }
+
+    fn resources(resource: &str, request: &str, limit: &str) -> Value {
+        json!({"requests": {resource: request}, "limits": {resource: limit}})
+    }
 
     #[test]
-    fn containers_request_no_more_than_a_limit_range_makes_them() {
-        let own = json!({"requests": {"cpu": "10m"}, "limits": {"cpu": "200m"}});
-        for (limit, expected) in [
-            (json!({"default": {"cpu": "500m"}, "defaultRequest": {"cpu": "100m"}}), own.clone()),
-            (json!({"min": {"cpu": "50m"}}), json!({"requests": {"cpu": "50m"}})),
-            (json!({"min": {"cpu": "50m"}, "max": {"cpu": "1"}}), Value::Null),
-            (json!({"maxLimitRequestRatio": {"cpu": "2"}}), Value::Null),
+    fn requests_and_limits_change_no_more_than_limit_ranges_require() {
+        for (items, request, limit) in [
+            (json!([]), "10m", "200m"),
+            (json!([{"default": {"cpu": "500m"}, "defaultRequest": {"cpu": "100m"}}]), "10m", "200m"),
+            (json!([{"max": {"cpu": "4"}, "default": {"cpu": "4"}}]), "10m", "200m"),
+            (json!([{"min": {"cpu": "50m"}, "max": {"cpu": "1"}}]), "50m", "200m"),
+            (json!([{"min": {"cpu": "0.5"}}]), "500m", "500m"),
+            (json!([{"max": {"cpu": "100m"}}]), "10m", "100m"),
+            (json!([{"max": {"cpu": "5m"}}]), "5m", "5m"),
+            (json!([{"maxLimitRequestRatio": {"cpu": "20"}}]), "10m", "200m"),
+            (json!([{"maxLimitRequestRatio": {"cpu": "3"}}]), "67m", "200m"),
+            (json!([{"max": {"cpu": "100m"}}, {"max": {"cpu": "1"}, "min": {"cpu": "20m"}}]), "20m", "100m"),
+            (json!([{"type": "PersistentVolumeClaim", "min": {"storage": "1Gi"}}]), "10m", "200m"),
         ] {
-            let mut item = limit.clone();
-            item["type"] = json!("Container");
-            let mut pod = json!({"spec": {"containers": [{"name": "c", "resources": own}]}});
-            fit(&mut pod, &serde_json::from_value(item).unwrap());
-            assert_eq!(pod["spec"]["containers"][0]["resources"], expected, "{limit}");
+            assert_eq!(
+                fitted(&resources("cpu", "10m", "200m"), 1, &items),
+                resources("cpu", request, limit),
+                "{items}"
+            );
+        }
+    }
+
+    #[test]
+    fn only_a_maximum_lowers_a_memory_limit() {
+        for (items, request, limit) in [
+            (json!([{"max": {"memory": "1Gi"}, "default": {"memory": "128Mi"}}]), "64Mi", "256Mi"),
+            (json!([{"maxLimitRequestRatio": {"memory": "2"}, "default": {"memory": "128Mi"}}]), "128Mi", "256Mi"),
+            (json!([{"max": {"memory": "200M"}}]), "64Mi", "200000000"),
+            (json!([{"type": "Pod", "max": {"memory": "1Gi"}}]), "64Mi", "256Mi"),
+            (json!([{"type": "Pod", "max": {"memory": "512Mi"}}]), "64Mi", "128Mi"),
+            (json!([{"type": "Pod", "min": {"memory": "512Mi"}}]), "128Mi", "256Mi"),
+        ] {
+            let found = fitted(&resources("memory", "64Mi", "256Mi"), 4, &items);
+            assert_eq!(found, resources("memory", request, limit), "{items}");
+        }
+    }
+
+    #[test]
+    fn a_missing_limit_is_set_only_where_a_range_gives_or_requires_one() {
+        let own = json!({"requests": {"cpu": "100m"}});
+        for (items, expected) in [
+            (json!([{"min": {"cpu": "50m"}}]), own.clone()),
+            (json!([{"default": {"cpu": "500m"}, "max": {"cpu": "2"}}]), resources("cpu", "100m", "500m")),
+            (json!([{"default": {"cpu": "50m"}}]), resources("cpu", "50m", "50m")),
+            (json!([{"type": "Pod", "max": {"cpu": "2"}}]), resources("cpu", "100m", "2000m")),
+            (json!([{"maxLimitRequestRatio": {"cpu": "4"}}]), resources("cpu", "100m", "400m")),
+            (
+                json!([{"max": {"ephemeral-storage": "1Gi"}}]),
+                json!({"requests": {"cpu": "100m", "ephemeral-storage": "0"}, "limits": {"ephemeral-storage": "1024Mi"}}),
+            ),
+        ] {
+            assert_eq!(fitted(&own, 1, &items), expected, "{items}");
         }
     }
 }

@@ -16,7 +16,7 @@ mod access;
 mod nodes;
 mod objects;
 mod plain_text;
-pub(crate) mod quantity;
+pub mod quantity;
 mod rights;
 mod rules;
 mod secrets;
