@@ -22,9 +22,6 @@ const ESTABLISHED_WITHIN: Duration = Duration::from_secs(30);
 /// How long the ServiceAccount controller may take to create a new namespace's default account.
 const ACCOUNT_COMES_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long to wait for room in an exhausted quota: Job pods finish by themselves.
-const ROOM_COMES_WITHIN: Duration = Duration::from_secs(120);
-
 /// The retry interval; a watch would need an extra permission.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -76,7 +73,7 @@ pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<us
 /// # Errors
 /// As [`apply`].
 pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, NotApplied> {
-    Applying { access, run, among_others: false, dry_run: false }.apply(objects).await
+    apply_in(access, run, objects, false).await
 }
 
 /// Dry-runs the objects and returns those that the API would refuse as invalid. Nothing is applied.
@@ -124,13 +121,22 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Like [`apply`], for objects in namespaces that the run does not own. Other owners' objects are not changed. Waits
-/// for room if the namespace's quota is exhausted.
+/// Like [`apply`], for objects in namespaces that the run does not own. Other owners' objects are not changed.
 ///
 /// # Errors
 /// As [`apply`].
 pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, Error> {
-    Ok(Applying { access, run, among_others: true, dry_run: false }.apply(objects).await?)
+    Ok(apply_in(access, run, objects, true).await?)
+}
+
+/// Applies objects in the run's namespaces, or with `among_others` in any.
+pub(crate) async fn apply_in(
+    access: &Access,
+    run: &str,
+    objects: Vec<Value>,
+    among_others: bool,
+) -> Result<usize, NotApplied> {
+    Applying { access, run, among_others, dry_run: false }.apply(objects).await
 }
 
 struct Applying<'a> {
@@ -226,10 +232,7 @@ impl Applying<'_> {
         let started = Instant::now();
         loop {
             match self.apply_one(kinds, object).await {
-                Err(refused)
-                    if passes_within(&refused.message, self.among_others)
-                        .is_some_and(|within| started.elapsed() < within) =>
-                {
+                Err(refused) if passes_within(&refused.message).is_some_and(|within| started.elapsed() < within) => {
                     tokio::time::sleep(RETRY_INTERVAL).await;
                 }
                 applied => return applied,
@@ -291,12 +294,11 @@ pub fn label(object: &mut Value, run: &str) {
 
 /// How long to retry a transient refusal; `None` if it is permanent. Refusals can only be recognized by the messages of
 /// their admission plugins.
-fn passes_within(why: &str, among_others: bool) -> Option<Duration> {
+fn passes_within(why: &str) -> Option<Duration> {
     // A new namespace has no default ServiceAccount yet. Other ServiceAccounts are not created automatically.
-    if why.contains("error looking up service account") && why.contains("serviceaccount \"default\" not found") {
-        return Some(ACCOUNT_COMES_WITHIN);
-    }
-    (among_others && why.contains("exceeded quota:")).then_some(ROOM_COMES_WITHIN)
+    let lacks_account =
+        why.contains("error looking up service account") && why.contains("serviceaccount \"default\" not found");
+    lacks_account.then_some(ACCOUNT_COMES_WITHIN)
 }
 
 fn api_for(
@@ -379,13 +381,13 @@ mod tests {
             )
         };
         let quota = "pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=50, limited: pods=50";
-        for (why, alone, among_others) in [
-            (of("b"), None, None),
-            (of("default"), Some(ACCOUNT_COMES_WITHIN), Some(ACCOUNT_COMES_WITHIN)),
-            (quota.to_owned(), None, Some(ROOM_COMES_WITHIN)),
-            ("namespaces \"n\" not found".to_owned(), None, None),
+        for (why, expected) in [
+            (of("b"), None),
+            (of("default"), Some(ACCOUNT_COMES_WITHIN)),
+            (quota.to_owned(), None),
+            ("namespaces \"n\" not found".to_owned(), None),
         ] {
-            assert_eq!((passes_within(&why, false), passes_within(&why, true)), (alone, among_others), "{why}");
+            assert_eq!(passes_within(&why), expected, "{why}");
         }
     }
 }

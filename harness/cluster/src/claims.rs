@@ -3,7 +3,9 @@
 
 use crate::access::{Access, error_message};
 use crate::exec::{self, ContainerRef};
-use crate::{agent_pod, apply, ready};
+use crate::own_pods::{self, Namespaces};
+use crate::progress::Logged;
+use crate::{agent_pod, ready};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -48,7 +50,9 @@ impl Claim {
     pub async fn keep(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
         let name = format!("gauntlet-looker-{:08x}", rand::random::<u32>());
         let doing = || format!("cannot access the claim {}/{}", self.namespace, self.claim);
-        apply::apply(access, &self.run, vec![self.pod(&name)]).await.map_err(|t| t.doing(doing()))?;
+        let created =
+            own_pods::create(access, &self.run, vec![self.pod(&name)], Namespaces::OfRun, RUNS_WITHIN, &Logged).await;
+        created.map_err(|error| error.doing(doing()))?;
         let output = self.run_dataset(access, &name, arguments).await;
         self.remove(access, &name).await?;
         output.map_err(|error| error.doing(doing()))

@@ -22,7 +22,7 @@
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
 //! - [`traffic`]: network faults between parties
 //! - [`jobs`], [`volumes`], [`claims`]: manual Jobs; claims and replicas of StatefulSets; files on a claim
-//! - [`limit_range`]: fitting harness containers to LimitRanges
+//! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
 //! - [`host`]: programs that this machine must have
 //! - [`diagnostics`]: redacted data for finding a cause
 
@@ -46,6 +46,7 @@ pub mod namespaces;
 pub mod node_agent;
 pub mod node_loss;
 pub mod nodes;
+pub mod own_pods;
 pub mod ownership;
 pub mod poll;
 pub mod prerequisites;

@@ -6,8 +6,9 @@ use super::parties::{self, CONTAINER, Names, StandInPod};
 use super::plan::{Plan, Who};
 use super::policies::{End, Subject};
 use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, limit_range, namespaces};
+use gauntlet_cluster::{apply, namespaces};
 use gauntlet_core::Error;
 use gauntlet_core::contract::network::Network;
 use gauntlet_core::contract::workload::{Workload, WorkloadKind};
@@ -124,8 +125,8 @@ impl Members {
     /// Creates pods in harness namespaces, and stand-in pods in the namespaces of the pods that they replace.
     async fn apply(&self, ctx: &ScenarioContext, own: Vec<Value>, beside: Vec<Value>) -> Result<(), Error> {
         let (access, run) = (ctx.access(), &ctx.run);
-        apply::apply(access, run, limit_range::obeyed(access, own).await?).await?;
-        apply::apply_among_others(access, run, limit_range::obeyed(access, beside).await?).await.map(drop)
+        own_pods::create(access, run, own, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await?;
+        own_pods::create(access, run, beside, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await
     }
 
     async fn make_namespaces(&mut self, ctx: &ScenarioContext, names: &BTreeSet<&str>) -> Result<(), Error> {

@@ -6,6 +6,7 @@
 use super::own;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
+use gauntlet_cluster::limit_range;
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
@@ -74,7 +75,8 @@ async fn refusal(
     let mut metadata = json!({"name": "gauntlet-volumes", "namespace": namespace, "labels": labels});
     metadata["labels"][AGENT_LABEL] = "volumes".into();
     let spec = own::idle(ctx.cluster().agent_image(), Some(&claim));
-    let pod: Pod = serde_json::from_value(json!({"metadata": metadata, "spec": spec}))
+    let mut fitted = limit_range::obeyed(ctx.access(), vec![json!({"metadata": metadata, "spec": spec})]).await?;
+    let pod: Pod = serde_json::from_value(fitted.pop().unwrap_or_default())
         .with_context(|| "cannot build a pod that mounts a volume")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), &namespace);
     match api.create(&PostParams { dry_run: true, ..PostParams::default() }, &pod).await {

@@ -2,6 +2,7 @@
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, volumes};
@@ -76,7 +77,8 @@ impl<'a> OwnVolumes<'a> {
         let metadata =
             json!({"name": name, "namespace": self.namespace, "labels": {agent_pod::AGENT_LABEL: "volumes"}});
         let object = json!({"apiVersion": "v1", "kind": kind, "metadata": metadata, "spec": spec});
-        apply::apply(self.ctx.access(), &self.ctx.run, vec![object]).await.map(drop)
+        let ctx = self.ctx;
+        own_pods::create(ctx.access(), &ctx.run, vec![object], Namespaces::OfRun, RUNS_WITHIN, ctx.progress()).await
     }
 
     /// Waits until a pod runs. The error says why it does not.

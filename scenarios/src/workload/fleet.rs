@@ -6,8 +6,9 @@ use futures::future::try_join_all;
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_cluster::{apply, ready};
+use gauntlet_cluster::ready;
 use gauntlet_core::Error;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::contract::Deployment;
@@ -116,7 +117,9 @@ impl<'a> Fleet<'a> {
         objects.push(pods::namespace(&fleet.placement));
         objects.extend(secret_copies(ctx, &fleet.clients, &fleet.placement).await?);
         objects.extend(fleet.clients.iter().map(|client| pods::pod(ctx.deployment(), client, &fleet.placement)));
-        apply::apply(ctx.access(), &ctx.run, objects).await.map_err(|t| t.doing("cannot start the clients"))?;
+        let created =
+            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
+        created.map_err(|error| error.doing("cannot start the clients"))?;
         fleet.running().await?;
         fleet.send_to_all("start").await?;
         Ok(fleet)

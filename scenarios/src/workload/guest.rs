@@ -2,6 +2,7 @@
 //! container always runs beside the stand-in program and sends requests to it.
 
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces};
 use gauntlet_core::Error;
@@ -15,6 +16,9 @@ use std::time::Duration;
 
 /// Timeout of a command in the pod.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long to wait for room in an exhausted quota: Job pods finish by themselves.
+const ROOM_WITHIN: Duration = Duration::from_secs(120);
 
 /// Number of log lines that are searched for an error.
 const LAST_LINES: i64 = 50;
@@ -38,7 +42,7 @@ impl<'a> Guest<'a> {
     /// `agent` gets `readiness` as its probe, so that it decides whether Services send traffic here.
     ///
     /// # Errors
-    /// An API request failed.
+    /// An API request failed, or the namespace's quota has no room for the pod.
     pub async fn start(
         ctx: &'a ScenarioContext,
         Place { namespace, labels }: Place,
@@ -77,7 +81,8 @@ impl<'a> Guest<'a> {
         let is_owned = namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
         let own = is_owned.then(|| namespaces::object(&namespace));
         let guest = Self { ctx, name, objects: own.into_iter().chain([settings, pod]).collect(), namespace };
-        apply::apply(ctx.access(), &ctx.run, guest.objects.clone()).await?;
+        let objects = guest.objects.clone();
+        own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress()).await?;
         Ok(guest)
     }
 

@@ -4,8 +4,9 @@ use super::clients::{Client, Load, Placement};
 use super::fleet::secret_copies;
 use super::pods;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, ready};
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -65,7 +66,9 @@ impl<'a> Tool<'a> {
         name: String,
         objects: Vec<Value>,
     ) -> Result<Self, Error> {
-        apply::apply(ctx.access(), &ctx.run, objects).await.map_err(|t| t.doing(format!("cannot start {name}")))?;
+        let created =
+            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
+        created.map_err(|error| error.doing(format!("cannot start {name}")))?;
         let up = |snapshot: &Snapshot| {
             let is_it = |pod: &Pod| pod.name_any() == name && pod.namespace().as_ref() == Some(&namespace);
             let pod = snapshot.pods.iter().find(|pod| is_it(pod)).ok_or("it does not exist")?;

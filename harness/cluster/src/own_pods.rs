@@ -1,0 +1,94 @@
+//! Creates Gauntlet's own pods within the LimitRanges and ResourceQuotas of their namespaces.
+
+use crate::access::Access;
+use crate::apply::{self, NotApplied, Refusal};
+use crate::limit_range;
+use crate::poll::poll_until;
+use crate::progress::Progress;
+use gauntlet_core::Error;
+use serde_json::Value;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+/// The namespaces of a shared cluster in which objects may be created.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Namespaces {
+    /// Only those that the run owns.
+    OfRun,
+    /// Those of other owners, too. Their objects are not changed.
+    Any,
+}
+
+/// Applies pods and the objects that they need, labelled with the run. The pods come last and are fitted to the
+/// LimitRanges of their namespaces. Those that exceed a quota are tried again for up to `within`, since other pods may
+/// finish. Does not wait for the pods to run.
+///
+/// # Errors
+/// The API refused an object, or a quota had no room in time.
+pub async fn create(
+    access: &Access,
+    run: &str,
+    objects: Vec<Value>,
+    namespaces: Namespaces,
+    within: Duration,
+    progress: &dyn Progress,
+) -> Result<(), Error> {
+    let among_others = namespaces == Namespaces::Any;
+    let (pods, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(|object| object["kind"] == "Pod");
+    if !others.is_empty() {
+        apply::apply_in(access, run, others, among_others).await?;
+    }
+    if pods.is_empty() {
+        return Ok(());
+    }
+    let pending = Mutex::new(limit_range::obeyed(access, pods).await?);
+    let look = || attempt(access, run, &pending, among_others);
+    match poll_until(progress, "room in a ResourceQuota", within, look).await {
+        Ok(created) => created,
+        Err(late) => Err(Error::harness(late.to_string()).hint("raise the quota to leave room for Gauntlet's pods")),
+    }
+}
+
+/// Applies the pending pods once. The outer error means that some lack room; only those stay pending.
+async fn attempt(
+    access: &Access,
+    run: &str,
+    pending: &Mutex<Vec<Value>>,
+    among_others: bool,
+) -> Result<Result<(), Error>, String> {
+    let pods: Vec<Value> = pending.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    match apply::apply_in(access, run, pods, among_others).await {
+        Ok(_) => Ok(Ok(())),
+        Err(NotApplied::Refused { refusals, .. }) if only_lack_room(&refusals) => {
+            let is_refused = |pod: &Value| refusals.iter().any(|refusal| refusal.object == apply::name_of(pod));
+            pending.lock().unwrap_or_else(PoisonError::into_inner).retain(is_refused);
+            Err(refusals.first().map(|refusal| refusal.message.clone()).unwrap_or_default())
+        }
+        Err(error) => Ok(Err(error.into())),
+    }
+}
+
+/// Whether waiting can resolve all refusals. An exceeded quota can only be recognized by the API's message.
+fn only_lack_room(refusals: &[Refusal]) -> bool {
+    refusals.iter().all(|refusal| refusal.message.contains("exceeded quota:"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_exceeded_quotas_are_waited_for() {
+        let exceeded = "pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=5";
+        let incomplete = "pods \"a\" is forbidden: failed quota: q: must specify limits.cpu for: agent";
+        let refusal =
+            |message: &str| Refusal { object: "Pod n/a".to_owned(), message: message.to_owned(), is_invalid: true };
+        for (refusals, expected) in [
+            (vec![refusal(exceeded), refusal(exceeded)], true),
+            (vec![refusal(incomplete)], false),
+            (vec![refusal(exceeded), refusal(incomplete)], false),
+        ] {
+            assert_eq!(only_lack_room(&refusals), expected, "{refusals:?}");
+        }
+    }
+}
