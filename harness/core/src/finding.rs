@@ -13,9 +13,11 @@
 
 mod not_observed;
 mod property;
+mod relabeling;
 
 pub use not_observed::{NotObserved, Unserved};
 pub use property::{PropertyDifference, PropertyValue};
+pub use relabeling::{InvalidRegex, InvalidRelabeling};
 
 use crate::check::Situation;
 use crate::checkers::{Anomalies, Shortfall};
@@ -427,6 +429,14 @@ pub enum Finding {
     /// An alert that does not behave as promised.
     Alert {
         state: AlertState,
+    },
+    /// The Prometheus Operator rejects a monitor because of this rule. Indexes begin at 0.
+    MonitorRejected {
+        endpoint: usize,
+        /// The endpoint's field that lists the rule: `relabelings` or `metricRelabelings`.
+        field: String,
+        rule: usize,
+        cause: InvalidRelabeling,
     },
     /// A limit was exceeded while the host was overloaded, with its runnable tasks and CPU count.
     Overloaded {

@@ -1,6 +1,8 @@
 //! The `relabelings` and `metricRelabelings` of monitors, as rules for Prometheus, and why the operator rejects
 //! invalid ones. Pure.
 
+use gauntlet_core::Finding;
+use gauntlet_core::finding::{InvalidRegex, InvalidRelabeling};
 use gauntlet_core::manifests::list;
 use regex::{Captures, Regex};
 use serde_json::Value;
@@ -185,20 +187,22 @@ fn relabel_config(rule: &Value) -> Value {
 }
 
 /// Why the operator rejects a monitor: its first invalid rule. None of its endpoints is scraped then.
-pub fn rejection(monitor: &Value) -> Option<String> {
+pub fn rejection(monitor: &Value) -> Option<Finding> {
     endpoints(monitor).enumerate().find_map(|(number, endpoint)| {
         ["relabelings", "metricRelabelings"].into_iter().find_map(|field| {
-            let (index, why) =
+            let (rule, cause) =
                 list(endpoint, field).enumerate().find_map(|(index, rule)| Some((index, invalid(rule)?)))?;
-            Some(format!("the Prometheus Operator rejects the monitor: endpoint {number}, {field}[{index}]: {why}"))
+            Some(Finding::MonitorRejected { endpoint: number, field: field.to_owned(), rule, cause })
         })
     })
 }
 
 /// Why a rule is invalid for Prometheus 2.
-fn invalid(rule: &Value) -> Option<String> {
-    if let Some(why) = text(rule, "regex").and_then(invalid_regex) {
-        return Some(why);
+fn invalid(rule: &Value) -> Option<InvalidRelabeling> {
+    if let Some(regex) = text(rule, "regex")
+        && let Some(cause) = invalid_regex(regex)
+    {
+        return Some(InvalidRelabeling::Regex { regex: regex.to_owned(), cause });
     }
     let (action, target) = (action(rule), text(rule, "targetLabel"));
     let differs = |field: &str, default: &str| rule[field].as_str().is_some_and(|value| value != default);
@@ -207,21 +211,27 @@ fn invalid(rule: &Value) -> Option<String> {
     let has_labels = target.is_some() || list(rule, "sourceLabels").next().is_some();
     let has_regex = text(rule, "regex").is_some_and(|regex| regex != "(.*)");
     let is_template = |name: &str| TEMPLATE.is_match(name);
-    let why = match action.as_str() {
-        "replace" if !target.is_some_and(is_template) => "needs a valid `targetLabel`",
+    let needs = |field: &str| InvalidRelabeling::NeedsField { action: action.clone(), field: field.to_owned() };
+    let takes_only = |fields: &[&str]| InvalidRelabeling::OnlyFields {
+        action: action.clone(),
+        fields: fields.iter().copied().map(str::to_owned).collect(),
+    };
+    Some(match action.as_str() {
+        "replace" if !target.is_some_and(is_template) => needs("targetLabel"),
         "hashmod" | "lowercase" | "uppercase" | "keepequal" | "dropequal" if !target.is_some_and(is_label_name) => {
-            "needs a valid `targetLabel`"
+            needs("targetLabel")
         }
-        "hashmod" if !has_modulus => "needs a `modulus`",
-        "lowercase" | "uppercase" if differs("replacement", "$1") => "takes no `replacement`",
-        "keepequal" | "dropequal" if has_options || has_regex => "takes only `sourceLabels` and `targetLabel`",
-        "labeldrop" | "labelkeep" if has_options || has_labels => "takes only `regex`",
-        "labelmap" if !rule["replacement"].as_str().is_none_or(is_template) => "needs a valid `replacement`",
+        "hashmod" if !has_modulus => needs("modulus"),
+        "lowercase" | "uppercase" if differs("replacement", "$1") => {
+            InvalidRelabeling::ForbiddenField { action: action.clone(), field: "replacement".to_owned() }
+        }
+        "keepequal" | "dropequal" if has_options || has_regex => takes_only(&["sourceLabels", "targetLabel"]),
+        "labeldrop" | "labelkeep" if has_options || has_labels => takes_only(&["regex"]),
+        "labelmap" if !rule["replacement"].as_str().is_none_or(is_template) => needs("replacement"),
         "replace" | "keep" | "drop" | "keepequal" | "dropequal" | "hashmod" | "lowercase" | "uppercase"
         | "labelmap" | "labeldrop" | "labelkeep" => return None,
-        _ => "does not exist",
-    };
-    Some(format!("the action `{action}` {why}"))
+        _ => InvalidRelabeling::UnknownAction { action: action.clone() },
+    })
 }
 
 fn is_label_name(name: &str) -> bool {
@@ -229,7 +239,7 @@ fn is_label_name(name: &str) -> bool {
 }
 
 /// Why Go does not compile a pattern. Parts that only Go may accept are replaced by a literal, and so are not checked.
-fn invalid_regex(pattern: &str) -> Option<String> {
+fn invalid_regex(pattern: &str) -> Option<InvalidRegex> {
     let common = DIALECT.replace_all(pattern, |found: &Captures<'_>| {
         let part = &found[0];
         let is_common = match part.strip_prefix('[') {
@@ -238,16 +248,16 @@ fn invalid_regex(pattern: &str) -> Option<String> {
         };
         if is_common { part.to_owned() } else { "x".to_owned() }
     });
-    if let Some(why) = invalid_repetition(pattern) {
-        return Some(format!("the regex `{pattern}` is invalid: {why}"));
+    if let Some(cause) = invalid_repetition(pattern) {
+        return Some(cause);
     }
     let Err(regex::Error::Syntax(message)) = Regex::new(&format!("^(?:{common})$")) else { return None };
     let why = message.lines().last().unwrap_or_default().trim_start_matches("error: ");
-    Some(format!("the regex `{pattern}` is invalid: {why}"))
+    Some(InvalidRegex::Syntax { message: why.to_owned() })
 }
 
 /// Why Go rejects a repetition that the `regex` crate accepts.
-fn invalid_repetition(pattern: &str) -> Option<&'static str> {
+fn invalid_repetition(pattern: &str) -> Option<InvalidRegex> {
     let operators = DIALECT.replace_all(pattern, |found: &Captures<'_>| {
         let is_count = found[0].starts_with('{') && found[0].ends_with('}');
         if is_count { found[0].to_owned() } else { "x".to_owned() }
@@ -255,9 +265,9 @@ fn invalid_repetition(pattern: &str) -> Option<&'static str> {
     REPETITION.captures_iter(&operators).find_map(|found| {
         let mut counts = ["min", "max"].into_iter().filter_map(|name| found.name(name));
         if counts.any(|count| !count.as_str().parse::<u32>().is_ok_and(|count| count <= MAX_REPEAT)) {
-            return Some("invalid repeat count");
+            return Some(InvalidRegex::RepeatCount { max: MAX_REPEAT });
         }
-        found.name("nested").map(|_| "invalid nested repetition operator")
+        found.name("nested").map(|_| InvalidRegex::NestedRepetition)
     })
 }
 
@@ -310,23 +320,39 @@ mod tests {
 
     #[test]
     fn an_invalid_rule_is_named_with_the_reason() {
+        let needs = |action: &str, field: &str| {
+            Some(InvalidRelabeling::NeedsField { action: action.to_owned(), field: field.to_owned() })
+        };
+        let regex =
+            |regex: &str, cause: InvalidRegex| Some(InvalidRelabeling::Regex { regex: regex.to_owned(), cause });
         for (rule, expected) in [
             (json!({"targetLabel": "${1}_a", "regex": ""}), None),
             (json!({"action": "LabelDrop", "regex": "a", "replacement": "$1"}), None),
-            (json!({"action": "drop", "regex": "(a"}), Some("the regex `(a` is invalid")),
-            (json!({"sourceLabels": ["a"]}), Some("the action `replace` needs a valid `targetLabel`")),
-            (json!({"targetLabel": "a-b"}), Some("the action `replace` needs a valid `targetLabel`")),
-            (json!({"targetLabel": "a-$1"}), Some("the action `replace` needs a valid `targetLabel`")),
-            (json!({"action": "hashmod", "targetLabel": "a"}), Some("the action `hashmod` needs a `modulus`")),
-            (json!({"action": "labeldrop", "sourceLabels": ["a"]}), Some("the action `labeldrop` takes only `regex`")),
-            (json!({"action": "remove"}), Some("the action `remove` does not exist")),
+            (
+                json!({"action": "drop", "regex": "(a"}),
+                regex("(a", InvalidRegex::Syntax { message: "unclosed group".into() }),
+            ),
+            (json!({"action": "drop", "regex": "a*+"}), regex("a*+", InvalidRegex::NestedRepetition)),
+            (json!({"action": "drop", "regex": "a{1001}"}), regex("a{1001}", InvalidRegex::RepeatCount { max: 1000 })),
+            (json!({"sourceLabels": ["a"]}), needs("replace", "targetLabel")),
+            (json!({"targetLabel": "a-b"}), needs("replace", "targetLabel")),
+            (json!({"targetLabel": "a-$1"}), needs("replace", "targetLabel")),
+            (json!({"action": "hashmod", "targetLabel": "a"}), needs("hashmod", "modulus")),
+            (
+                json!({"action": "lowercase", "targetLabel": "a", "replacement": "b"}),
+                Some(InvalidRelabeling::ForbiddenField { action: "lowercase".into(), field: "replacement".into() }),
+            ),
+            (
+                json!({"action": "labeldrop", "sourceLabels": ["a"]}),
+                Some(InvalidRelabeling::OnlyFields { action: "labeldrop".into(), fields: vec!["regex".into()] }),
+            ),
+            (json!({"action": "remove"}), Some(InvalidRelabeling::UnknownAction { action: "remove".into() })),
         ] {
             for field in ["relabelings", "metricRelabelings"] {
                 let found = rejection(&json!({"spec": {"endpoints": [{}, {field: [rule]}]}}));
-                assert_eq!(found.is_some(), expected.is_some(), "{rule}: {found:?}");
-                if let Some((found, why)) = found.zip(expected) {
-                    assert!(found.contains(&format!("endpoint 1, {field}[0]: {why}")), "{found}");
-                }
+                let rejected =
+                    |cause| Finding::MonitorRejected { endpoint: 1, field: field.to_owned(), rule: 0, cause };
+                assert_eq!(found, expected.clone().map(rejected), "{rule}");
             }
         }
     }

@@ -70,8 +70,8 @@ impl Scenario for MonitoringScrape {
         let excuses = Excuses::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
         let judge = Judge { ctx, monitoring, excuses };
         let rejected = rejected(ctx.deployed_objects());
-        for (monitor, why) in &rejected {
-            ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(Finding::message(why)));
+        for (monitor, finding) in &rejected {
+            ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(finding.clone()));
         }
         let prometheus = match Prometheus::start(ctx, place, &settings).await? {
             Ok(prometheus) => prometheus,
@@ -149,7 +149,7 @@ impl Judge<'_> {
         self.ctx.check(name, promise).when(Situation::NoFault).about(Subject::entry(subject))
     }
 
-    async fn targets(&self, prometheus: &Prometheus<'_>, rejected: &BTreeMap<String, String>) {
+    async fn targets(&self, prometheus: &Prometheus<'_>, rejected: &BTreeMap<String, Finding>) {
         for target in &self.monitoring.targets {
             if rejected.contains_key(&target.name) {
                 continue;
@@ -219,7 +219,7 @@ fn monitors(objects: &[Value]) -> impl Iterator<Item = (&str, &Value)> {
 }
 
 /// The names of the monitors that the operator rejects, each with the reason.
-fn rejected(objects: &[Value]) -> BTreeMap<String, String> {
+fn rejected(objects: &[Value]) -> BTreeMap<String, Finding> {
     monitors(objects).filter_map(|(name, monitor)| Some((name.to_owned(), relabelings::rejection(monitor)?))).collect()
 }
 

@@ -378,6 +378,9 @@ pub fn finding(finding: &Finding) -> String {
             format!("no sign of {} without the fault", list(&symptoms))
         }
         Finding::Alert { state } => alert(state),
+        Finding::MonitorRejected { endpoint, field, rule, cause } => {
+            super::relabeling::monitor_rejected(*endpoint, field, *rule, cause)
+        }
         Finding::JobsNotDone { of, states, late, limit_us } => jobs::not_done(*of, states, *late, *limit_us),
         Finding::NotObserved { reason } => not_observed(reason),
         Finding::Overloaded { seen, runnable, processors } => overloaded(&self::finding(seen), *runnable, *processors),

@@ -17,6 +17,7 @@
 //! - [`not_observed`]: why a check could not be judged
 //! - [`promise`]: results of promises, and why some were not judged
 //! - [`property`]: properties that are not as promised
+//! - [`relabeling`]: why the Prometheus Operator rejects a monitor
 //! - [`remark`]: how a system was deployed, and what was not judged
 //! - [`startup`]: why a workload does not start
 //! - [`volume`]: volumes that do not behave as promised
@@ -37,6 +38,7 @@ pub mod not_observed;
 pub mod promise;
 pub mod proof;
 pub mod property;
+pub mod relabeling;
 pub mod remark;
 pub mod startup;
 pub mod summary;
