@@ -172,6 +172,18 @@ fn words_of_message(message: &str) -> Vec<String> {
     words(&message.replace("GitLab", "Gitlab"))
 }
 
+/// The code before the first inline test module. Other items for tests, such as `mod tests;`, do not end it.
+fn before_inline_tests(code: &str) -> &str {
+    let opens_module = |after: &str| {
+        let mut lines = after.lines().map(str::trim);
+        let item = lines.find(|line| !line.is_empty() && !line.starts_with("#[") && !line.starts_with("//"));
+        let words: Vec<&str> = item.unwrap_or_default().split(' ').skip_while(|word| word.starts_with("pub")).collect();
+        matches!(words.as_slice(), ["mod", _, "{" | "{}", ..])
+    };
+    let found = code.match_indices("#[cfg(test)]").find(|(at, attribute)| opens_module(&code[at + attribute.len()..]));
+    found.map_or(code, |(at, _)| &code[..at])
+}
+
 fn contains(words: &[String], term: &[String]) -> bool {
     words.windows(term.len()).any(|window| window == term)
 }
@@ -186,7 +198,7 @@ fn retired_words_occur_in_no_public_name_and_in_no_message() {
     let is_exempt = |part: &str| matches!(part, "tests" | "schema1.rs") || part.ends_with("tests.rs");
     for file in files.filter(|file| !file.iter().any(|part| is_exempt(&part.to_string_lossy()))) {
         let text = std::fs::read_to_string(&file).unwrap();
-        let code = text.split("#[cfg(test)]").next().unwrap_or_default();
+        let code = before_inline_tests(&text);
         let is_command_line = file.iter().any(|part| part == "cli");
         let mut note = |term: &[String], line: usize, text: &str| {
             uses.entry(term.join(" ")).or_default().push(format!("{}:{line}: {}", file.display(), text.trim()));
@@ -256,6 +268,20 @@ fn retired_words_are_not_shown_by_the_page() {
             let found = retired.keys().find(|term| contains(&text_words, term));
             assert_eq!(found, None, "{}:{}: {}", path.display(), number + 1, line.trim());
         }
+    }
+}
+
+#[test]
+fn only_an_inline_test_module_ends_the_checked_code() {
+    for (checked, tests) in [
+        ("fn a() {}\n", ""),
+        ("fn a() {}\n", "#[cfg(test)]\nmod tests {\n}\n"),
+        ("fn a() {}\n", "#[cfg(test)]\n#[allow(unused)]\npub(crate) mod testing {\n}\n"),
+        ("#[cfg(test)]\nmod tests;\nmod inner {\n}\n", ""),
+        ("#[cfg(test)]\n#[path = \"a_tests.rs\"]\nmod tests;\nfn a() {}\n", ""),
+        ("#[cfg(test)]\nimpl A {\n}\nfn a() {}\n", "#[cfg(test)] mod tests {}\n"),
+    ] {
+        assert_eq!(before_inline_tests(&format!("{checked}{tests}")), checked);
     }
 }
 
