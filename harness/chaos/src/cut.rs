@@ -38,7 +38,8 @@ impl CutFile {
     }
 
     async fn read(&self, fault_context: &FaultContext) -> Result<Content, Error> {
-        let output = self.claim.keep(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
+        let output =
+            self.claim.run_dataset_command(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
         serde_json::from_str(&output).with_context(|| format!("cannot parse the digest of {}", self.path))
     }
 
@@ -63,7 +64,7 @@ impl Fault for CutFile {
         self.whole = Some(self.read(fault_context).await?);
         let damage = self.damage.to_string();
         let words = ["cut", MOUNT, &self.path, "--damage", &damage];
-        self.claim.keep(fault_context.cluster.access(), &words).await.map(drop)
+        self.claim.run_dataset_command(fault_context.cluster.access(), &words).await.map(drop)
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {

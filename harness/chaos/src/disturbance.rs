@@ -163,7 +163,9 @@ impl Disturbance {
             }
             Self::Policy { namespace, policy } => remove_policy(cluster, namespace, policy).await,
             Self::SmallVolume { namespace, job } => jobs::delete(cluster.access(), namespace, job).await,
-            Self::CutFile { claim, path, .. } => claim.keep(cluster.access(), &["mend", MOUNT, path]).await.map(drop),
+            Self::CutFile { claim, path, .. } => {
+                claim.run_dataset_command(cluster.access(), &["mend", MOUNT, path]).await.map(drop)
+            }
         }
     }
 }

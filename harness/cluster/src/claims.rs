@@ -47,18 +47,18 @@ impl Claim {
     ///
     /// # Errors
     /// The pod does not start, or the command failed.
-    pub async fn keep(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
+    pub async fn run_dataset_command(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
         let name = format!("gauntlet-looker-{:08x}", rand::random::<u32>());
         let doing = || format!("cannot access the claim {}/{}", self.namespace, self.claim);
         let created =
             own_pods::create(access, &self.run, vec![self.pod(&name)], Namespaces::OfRun, RUNS_WITHIN, &Logged).await;
         created.map_err(|error| error.doing(doing()))?;
-        let output = self.run_dataset(access, &name, arguments).await;
+        let output = self.exec_dataset(access, &name, arguments).await;
         self.remove(access, &name).await?;
         output.map_err(|error| error.doing(doing()))
     }
 
-    async fn run_dataset(&self, access: &Access, name: &str, arguments: &[&str]) -> Result<String, Error> {
+    async fn exec_dataset(&self, access: &Access, name: &str, arguments: &[&str]) -> Result<String, Error> {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
         let runs = await_condition(api.clone(), name, |pod: Option<&Pod>| pod.is_some_and(ready::is_ready));
         if tokio::time::timeout(RUNS_WITHIN, runs).await.is_err() {

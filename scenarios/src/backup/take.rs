@@ -157,7 +157,7 @@ pub async fn await_end(ctx: &ScenarioContext, namespace: &str, name: &str, withi
 /// # Errors
 /// It cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
-    let listed = target.claim(ctx).await?.keep(ctx.access(), &["files", MOUNT]).await?;
+    let listed = target.claim(ctx).await?.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
     serde_json::from_str(&listed).with_context(|| "the claim's list cannot be read")
 }
 
