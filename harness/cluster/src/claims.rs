@@ -48,7 +48,7 @@ impl Claim {
     /// # Errors
     /// The pod does not start, or the command failed.
     pub async fn run_dataset_command(&self, access: &Access, arguments: &[&str]) -> Result<String, Error> {
-        let name = format!("gauntlet-looker-{:08x}", rand::random::<u32>());
+        let name = format!("gauntlet-claim-access-{:08x}", rand::random::<u32>());
         let doing = || format!("cannot access the claim {}/{}", self.namespace, self.claim);
         let created =
             own_pods::create(access, &self.run, vec![self.pod(&name)], Namespaces::OfRun, RUNS_WITHIN, &Logged).await;
@@ -109,7 +109,7 @@ impl Claim {
         container["volumeMounts"] = json!([{"name": "claim", "mountPath": MOUNT}]);
         json!({
             "apiVersion": "v1", "kind": "Pod",
-            "metadata": {"name": name, "namespace": self.namespace, "labels": {agent_pod::AGENT_LABEL: "looker"}},
+            "metadata": {"name": name, "namespace": self.namespace, "labels": {agent_pod::AGENT_LABEL: "claim-access"}},
             "spec": {
                 "automountServiceAccountToken": false,
                 "terminationGracePeriodSeconds": 1,

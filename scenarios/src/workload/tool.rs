@@ -30,7 +30,7 @@ impl<'a> Tool<'a> {
     /// # Errors
     /// The pod does not start.
     pub async fn client(ctx: &'a ScenarioContext, client: &Client<'a>) -> Result<Self, Error> {
-        Self::client_beside(ctx, client, "keeper").await
+        Self::client_beside(ctx, client, "tool").await
     }
 
     /// Like [`Tool::client`]; `part` distinguishes the pod from others of the scenario.

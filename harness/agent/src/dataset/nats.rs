@@ -43,7 +43,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
     let settings = NatsSettings::from_env(env)?;
     let never = CancellationToken::new();
-    let client = lifecycle::reach("NATS", REACHED_WITHIN, &never, || settings.connect("keeper")).await?;
+    let client = lifecycle::reach("NATS", REACHED_WITHIN, &never, || settings.connect("dataset")).await?;
     Ok((settings, jetstream::ContextBuilder::new().timeout(REQUEST_TIMEOUT).ack_timeout(REQUEST_TIMEOUT).build(client)))
 }
 
