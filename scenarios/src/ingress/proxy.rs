@@ -2,7 +2,7 @@
 //! NetworkPolicies admit it. Likewise for Traefik.
 
 use super::nginx::{PLAIN_PORT, PORT};
-use crate::workload::guest::{Guest, Place};
+use crate::workload::component_pod::{ComponentPod, Place};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
@@ -33,7 +33,7 @@ pub fn place() -> Place {
 
 /// The proxy, while it runs.
 pub struct Proxy<'a> {
-    guest: Guest<'a>,
+    component: ComponentPod<'a>,
     /// The configuration that the proxy accepted and runs with.
     pub configuration: String,
     /// Whether its own errors look like answers of a Service, too.
@@ -91,9 +91,9 @@ impl<'a> Proxy<'a> {
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
         let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let settings = json!({"nginx.conf": configuration});
-        let guest = Guest::start(ctx, place(), settings, vec![nginx], listens).await?;
-        let proxy = Self { guest, configuration, hides_errors: false };
-        let started = proxy.guest.is_up(STARTS_WITHIN, is_ready).await;
+        let component = ComponentPod::start(ctx, place(), settings, vec![nginx], listens).await?;
+        let proxy = Self { component, configuration, hides_errors: false };
+        let started = proxy.component.is_up(STARTS_WITHIN, is_ready).await;
         if started.as_ref().is_ok_and(|is_up| *is_up) {
             return Ok(Ok(proxy));
         }
@@ -122,9 +122,9 @@ impl<'a> Proxy<'a> {
         ]);
         let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let files = json!({"routes.yaml": settings});
-        let guest = Guest::start(ctx, place, files, vec![traefik], listens).await?;
-        let proxy = Self { guest, configuration: settings, hides_errors: true };
-        let why = match proxy.guest.is_up(STARTS_WITHIN, is_ready).await {
+        let component = ComponentPod::start(ctx, place, files, vec![traefik], listens).await?;
+        let proxy = Self { component, configuration: settings, hides_errors: true };
+        let why = match proxy.component.is_up(STARTS_WITHIN, is_ready).await {
             Ok(true) => return Ok(proxy),
             Ok(false) => Error::harness("the Traefik proxy for the routes has exited"),
             Err(late) => late,
@@ -135,7 +135,7 @@ impl<'a> Proxy<'a> {
 
     /// The last `[emerg]` message in nginx's log.
     async fn complaint(&self) -> Option<String> {
-        let log = self.guest.log("nginx").await?;
+        let log = self.component.log("nginx").await?;
         let line = log.lines().rev().find(|line| line.contains("[emerg]"))?;
         Some(line.split_once("[emerg]")?.1.rsplit_once(" in /").map_or(line, |(what, _)| what).trim().to_owned())
     }
@@ -148,7 +148,7 @@ impl<'a> Proxy<'a> {
         let seconds = idle.map(|idle| format!("--idle={idle}"));
         let options: Vec<&str> = seconds.as_deref().into_iter().collect();
         let longer = Duration::from_secs(idle.unwrap_or_default());
-        let answer: Answer = self.guest.ask((url, PORT), &options, longer).await?;
+        let answer: Answer = self.component.ask((url, PORT), &options, longer).await?;
         let is_error = self.hides_errors && matches!(answer.status, 502..=504);
         Ok(Answer { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
@@ -158,7 +158,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// Why there was no answer.
     pub async fn ask_plainly(&self, url: &str) -> Result<Answer, String> {
-        self.guest.ask((url, PLAIN_PORT), &[], Duration::ZERO).await
+        self.component.ask((url, PLAIN_PORT), &[], Duration::ZERO).await
     }
 
     /// Requests a URL as a returning client with these cookies.
@@ -166,7 +166,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// Why there was no answer.
     pub async fn ask_with_cookie(&self, url: &str, cookie: &str) -> Result<Answer, String> {
-        self.guest.ask((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
+        self.component.ask((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
     }
 
     /// Sends a CORS preflight request for that origin.
@@ -174,7 +174,7 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// Why there was no answer.
     pub async fn preflight(&self, url: &str, origin: &str) -> Result<Answer, String> {
-        self.guest.ask((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
+        self.component.ask((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
     }
 
     /// Sends so many requests at once, from one address.
@@ -183,7 +183,7 @@ impl<'a> Proxy<'a> {
     /// One of them had no answer.
     pub async fn burst(&self, url: &str, count: u32) -> Result<Burst, String> {
         let (at, count) = (format!("--at=127.0.0.1:{PORT}"), format!("--count={count}"));
-        self.guest.agent(&["burst", url, &at, &count], Duration::ZERO).await
+        self.component.agent(&["burst", url, &at, &count], Duration::ZERO).await
     }
 
     /// Deletes the proxy's objects.
@@ -191,6 +191,6 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
-        self.guest.remove().await
+        self.component.remove().await
     }
 }

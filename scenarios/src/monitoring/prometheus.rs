@@ -2,7 +2,7 @@
 //! which sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
-use crate::workload::guest::{Guest, Place};
+use crate::workload::component_pod::{ComponentPod, Place};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
@@ -106,7 +106,7 @@ impl Settings {
 
 pub struct Prometheus<'a> {
     ctx: &'a ScenarioContext,
-    guest: Guest<'a>,
+    component: ComponentPod<'a>,
 }
 
 impl<'a> Prometheus<'a> {
@@ -122,7 +122,8 @@ impl<'a> Prometheus<'a> {
         // Nothing listens on this port, so the pod is never ready and none of the deployment's Services routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let containers = settings.containers(ctx.cluster().agent_image());
-        let prometheus = Self { ctx, guest: Guest::start(ctx, place, settings.files(), containers, never).await? };
+        let prometheus =
+            Self { ctx, component: ComponentPod::start(ctx, place, settings.files(), containers, never).await? };
         match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
             Err(error) => match prometheus.logged_error().await {
@@ -144,7 +145,7 @@ impl<'a> Prometheus<'a> {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
             statuses.is_some_and(|statuses| statuses.iter().all(runs))
         };
-        if !self.guest.is_up(STARTS_WITHIN, all_run).await? {
+        if !self.component.is_up(STARTS_WITHIN, all_run).await? {
             return Err(Error::harness("Prometheus does not start"));
         }
         let answers = async || {
@@ -158,7 +159,7 @@ impl<'a> Prometheus<'a> {
     }
 
     async fn logged_error(&self) -> Option<LoggedError> {
-        first_error(&self.guest.log(Side::Live.name()).await?)
+        first_error(&self.component.log(Side::Live.name()).await?)
     }
 
     /// The `data` field of a Prometheus API response.
@@ -178,7 +179,7 @@ impl<'a> Prometheus<'a> {
     }
 
     async fn ask(&self, url: &str, port: u16) -> Result<Value, String> {
-        let answer: Value = self.guest.ask((url, port), &["--body"], Duration::ZERO).await?;
+        let answer: Value = self.component.ask((url, port), &["--body"], Duration::ZERO).await?;
         serde_json::from_str(answer["body"].as_str().unwrap_or_default()).map_err(|error| error.to_string())
     }
 
@@ -187,7 +188,7 @@ impl<'a> Prometheus<'a> {
     /// # Errors
     /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
-        self.guest.remove().await
+        self.component.remove().await
     }
 }
 

@@ -9,7 +9,7 @@ use super::prometheus::{Prometheus, Settings, Side};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
 use super::{kube_state, waits};
-use crate::workload::guest::Place;
+use crate::workload::component_pod::Place;
 use crate::workload::{Load, start_load};
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;

@@ -2,7 +2,7 @@
 
 use crate::ingress::proxy;
 use crate::ingress::table::{Route, routes};
-use crate::workload::guest::Guest;
+use crate::workload::component_pod::ComponentPod;
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::Error;
 use gauntlet_core::contract::objective::Pipeline;
@@ -23,7 +23,7 @@ const JOB_WAITS_AFTER: Duration = Duration::from_secs(10);
 /// The running stand-in pod.
 pub struct Controller<'a> {
     ctx: &'a ScenarioContext,
-    guest: Guest<'a>,
+    component: ComponentPod<'a>,
 }
 
 /// The output of `agent probe` for one address.
@@ -78,14 +78,14 @@ impl<'a> Controller<'a> {
     pub async fn start(ctx: &'a ScenarioContext) -> Result<Self, Error> {
         // Nothing listens on this port, so the pod is never ready and no Service routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
-        let guest = Guest::start(ctx, proxy::place(), json!({}), vec![], never).await?;
+        let component = ComponentPod::start(ctx, proxy::place(), json!({}), vec![], never).await?;
         let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
         let all_run = |pod: &Pod| {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
             statuses.is_some_and(|statuses| statuses.iter().all(runs))
         };
-        match guest.is_up(STARTS_WITHIN, all_run).await? {
-            true => Ok(Self { ctx, guest }),
+        match component.is_up(STARTS_WITHIN, all_run).await? {
+            true => Ok(Self { ctx, component }),
             false => Err(Error::harness("the stand-in pod for the ingress controller does not stay up")),
         }
     }
@@ -102,7 +102,7 @@ impl<'a> Controller<'a> {
         let addresses: Vec<&str> = routes.iter().filter_map(|route| route.backend.as_deref().ok()).collect();
         let targets = format!("--tcp={}", addresses.join(","));
         let seen: Vec<Probed> = self
-            .guest
+            .component
             .agent(&["probe", &targets], Duration::ZERO)
             .await
             .map_err(|why| Error::harness(format!("cannot probe the routes of the Ingress {ingress}: {why}")))?;
@@ -144,7 +144,7 @@ impl<'a> Controller<'a> {
         let found = api.get(service).await.map_err(|error| error_message(&error))?;
         let ip = found.spec.and_then(|spec| spec.cluster_ip).ok_or_else(|| format!("{service} has no address"))?;
         let at = format!("--at={ip}:{port}");
-        let answer: Answer = self.guest.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
+        let answer: Answer = self.component.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
         let body = answer.body.unwrap_or_default();
         if !(200..300).contains(&answer.status) {
             return Err(format!("{url} answers with status {}: {body}", answer.status));
@@ -157,7 +157,7 @@ impl<'a> Controller<'a> {
     /// # Errors
     /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
-        self.guest.remove().await
+        self.component.remove().await
     }
 }
 

@@ -6,14 +6,14 @@
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - [`checks`]: from histories to results
 //! - [`writers`]: clients of stores and pipelines, run beside the Services client
-//! - [`guest`]: a harness pod in place of a cluster component
+//! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: a harness pod that runs one-off commands
 
 pub mod checks;
 pub mod clients;
+pub mod component_pod;
 pub mod environment;
 pub mod fleet;
-pub mod guest;
 pub mod pods;
 pub mod tool;
 pub mod writers;

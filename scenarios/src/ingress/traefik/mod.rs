@@ -14,7 +14,7 @@ use super::routes::{silent, undeclared};
 use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
-use crate::workload::guest::Place;
+use crate::workload::component_pod::Place;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;

@@ -29,15 +29,15 @@ pub struct Place {
     pub labels: Labels,
 }
 
-/// The running stand-in pod.
-pub struct Guest<'a> {
+/// A running pod in place of a cluster component, such as Prometheus or an ingress controller.
+pub struct ComponentPod<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
     name: String,
     objects: Vec<Value>,
 }
 
-impl<'a> Guest<'a> {
+impl<'a> ComponentPod<'a> {
     /// Creates the pod. `settings` are files under `/settings`; `/tmp` is writable for all containers. The container
     /// `agent` gets `readiness` as its probe, so that it decides whether Services send traffic here.
     ///
@@ -80,10 +80,10 @@ impl<'a> Guest<'a> {
         });
         let is_owned = namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
         let own = is_owned.then(|| namespaces::object(&namespace));
-        let guest = Self { ctx, name, objects: own.into_iter().chain([settings, pod]).collect(), namespace };
-        let objects = guest.objects.clone();
+        let component = Self { ctx, name, objects: own.into_iter().chain([settings, pod]).collect(), namespace };
+        let objects = component.objects.clone();
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress()).await?;
-        Ok(guest)
+        Ok(component)
     }
 
     /// Waits until `is_up` holds or a container has restarted. Returns whether the pod is up.
