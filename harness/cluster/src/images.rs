@@ -28,22 +28,22 @@ const MIGRATES: &str = "--migrates";
 
 /// The objects with every image of the contract replaced by what runs in its place.
 pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) -> Vec<Value> {
-    each_container(&mut objects, |container, place| replace(container, images, agent_image, place));
+    each_container(&mut objects, |container, context| replace(container, images, agent_image, context));
     objects
 }
 
 /// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
 pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
-    each_container(&mut objects, |container, place| {
+    each_container(&mut objects, |container, context| {
         if let Some(Image { runs: ImageSource::Listener(ports), jobs, .. }) = image(container, images) {
-            listen(container, ports, jobs, place);
+            listen(container, ports, jobs, context);
         }
     });
     objects
 }
 
 /// A container's context within its pod.
-struct Place<'a> {
+struct ContainerContext<'a> {
     /// The container runs to completion.
     ends: bool,
     /// Ports that the manifests name for it.
@@ -54,7 +54,7 @@ struct Place<'a> {
     taken: &'a mut BTreeSet<u16>,
 }
 
-fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Place<'_>)) {
+fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, ContainerContext<'_>)) {
     let named = answering_ports(objects);
     for object in objects {
         let text = |value: &Value, default: &str| value.as_str().unwrap_or(default).to_owned();
@@ -73,7 +73,10 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Plac
                 let is_sidecar = list == INIT && container["restartPolicy"] == "Always";
                 let ends = !is_sidecar && (is_job || list == INIT);
                 let id: ContainerId = [kind.clone(), namespace.clone(), name.clone(), text(&container["name"], "")];
-                change(container, Place { ends, named: named.get(&id), killed_after_seconds, taken: &mut taken });
+                change(
+                    container,
+                    ContainerContext { ends, named: named.get(&id), killed_after_seconds, taken: &mut taken },
+                );
             }
         }
     }
@@ -147,24 +150,24 @@ fn part(jobs: &JobPart) -> [String; 2] {
     [option.to_owned(), variable.clone()]
 }
 
-fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], place: Place<'_>) {
-    let end = place.ends.then(|| ENDS.to_owned());
-    let parts = jobs.iter().filter(|part| part.ends() == place.ends).flat_map(part);
+fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: ContainerContext<'_>) {
+    let end = context.ends.then(|| ENDS.to_owned());
+    let parts = jobs.iter().filter(|part| part.ends() == context.ends).flat_map(part);
     // An image runs in several workloads, and in each it answers on the ports that it has there.
     let declared: Vec<u16> = container_ports(container).map(|(_, port)| port).collect();
     // A port that only a probe or a Service names is a mistake where both the container and the contract list others.
     let is_its =
         |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
-    let ports: Vec<u16> = match place.named {
+    let ports: Vec<u16> = match context.named {
         Some(named) if !named.is_empty() => named.iter().copied().filter(is_its).collect(),
         _ => ports.to_vec(),
     };
-    let free: Vec<u16> = ports.into_iter().filter(|port| place.ends || place.taken.insert(*port)).collect();
+    let free: Vec<u16> = ports.into_iter().filter(|port| context.ends || context.taken.insert(*port)).collect();
     container["command"] = std::iter::once(PROGRAM.to_owned()).chain(listener(&free)).chain(end).chain(parts).collect();
     let Some(container) = container.as_object_mut() else { return };
     container.remove("args");
     let hooks = container.remove("lifecycle");
-    if let Some(seconds) = hooks.and_then(|hooks| wait(&hooks["preStop"], place.killed_after_seconds)) {
+    if let Some(seconds) = hooks.and_then(|hooks| wait(&hooks["preStop"], context.killed_after_seconds)) {
         container.insert("lifecycle".to_owned(), json!({"preStop": {"sleep": {"seconds": seconds}}}));
     }
     for probe in PROBES {
@@ -194,14 +197,14 @@ fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
     hook["sleep"]["seconds"].as_u64().or_else(by_command)
 }
 
-fn replace(container: &mut Value, images: &[Image], agent_image: &str, place: Place<'_>) {
+fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: ContainerContext<'_>) {
     let image = image(container, images);
     match image.map(|image| &image.runs) {
         None | Some(ImageSource::Program | ImageSource::Nearest(_)) => {}
         Some(ImageSource::Image(real)) => container["image"] = real.as_str().into(),
         Some(ImageSource::Listener(ports)) => {
             run_agent(container, agent_image);
-            listen(container, ports, image.map_or(&[][..], |image| image.jobs.as_slice()), place);
+            listen(container, ports, image.map_or(&[][..], |image| image.jobs.as_slice()), context);
         }
         Some(ImageSource::Standin(standin)) => {
             run_agent(container, agent_image);
@@ -366,7 +369,7 @@ mod tests {
         let pods = listening_containers();
         let stays = json!(["/gauntlet", "agent", "listener", "80", "443"]);
         let ends = json!(["/gauntlet", "agent", "listener", "80", "443", "--ends"]);
-        for (pod, list, place, command) in [
+        for (pod, list, index, command) in [
             (0, "containers", 0, &stays),
             (0, "initContainers", 0, &ends),
             (0, "initContainers", 1, &json!(["/gauntlet", "agent", "listener"])),
@@ -374,7 +377,7 @@ mod tests {
             (1, "initContainers", 1, &stays),
             (0, "containers", 1, &Value::Null),
         ] {
-            assert_eq!(&pods[pod][list][place]["command"], command, "{pod} {list} {place}");
+            assert_eq!(&pods[pod][list][index]["command"], command, "{pod} {list} {index}");
         }
     }
 

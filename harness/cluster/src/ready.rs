@@ -52,15 +52,18 @@ pub(crate) fn job_condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondi
 }
 
 /// The namespace and name of an object.
-pub(crate) type Place<'a> = (&'a str, &'a str);
+pub(crate) type NamespacedName<'a> = (&'a str, &'a str);
 
 /// Finds an object by namespace and name.
-pub(crate) fn find<'a, K: ResourceExt>(objects: &'a [Arc<K>], (namespace, name): Place<'_>) -> Option<&'a Arc<K>> {
+pub(crate) fn find<'a, K: ResourceExt>(
+    objects: &'a [Arc<K>],
+    (namespace, name): NamespacedName<'_>,
+) -> Option<&'a Arc<K>> {
     objects.iter().find(|object| object.name_any() == name && object.namespace().as_deref() == Some(namespace))
 }
 
 /// The `ready` and `wanted` pods of a serving workload, or `None` if the object has not been seen or reconciled.
-pub(crate) fn counts(kind: &str, place: Place<'_>, snapshot: &Snapshot) -> Option<(i32, i32)> {
+pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot) -> Option<(i32, i32)> {
     match kind {
         "Deployment" => {
             let object = find(&snapshot.deployments, place)?;

@@ -2,7 +2,7 @@
 //! NetworkPolicies admit it. Likewise for Traefik.
 
 use super::nginx::{PLAIN_PORT, PORT};
-use crate::workload::component_pod::{ComponentPod, Place};
+use crate::workload::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
@@ -26,9 +26,9 @@ const TRAEFIK: &str = "ghcr.io/traefik/traefik:v3.6.7";
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
 
 /// The controller's namespace and labels.
-pub fn place() -> Place {
+pub fn identity() -> PodIdentity {
     let labels = LABELS.map(|(label, value)| (label.to_owned(), value.to_owned())).into();
-    Place { namespace: NAMESPACE.to_owned(), labels }
+    PodIdentity { namespace: NAMESPACE.to_owned(), labels }
 }
 
 /// The proxy, while it runs.
@@ -91,7 +91,7 @@ impl<'a> Proxy<'a> {
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
         let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let settings = json!({"nginx.conf": configuration});
-        let component = ComponentPod::start(ctx, place(), settings, vec![nginx], listens).await?;
+        let component = ComponentPod::start(ctx, identity(), settings, vec![nginx], listens).await?;
         let proxy = Self { component, configuration, hides_errors: false };
         let started = proxy.component.is_up(STARTS_WITHIN, is_ready).await;
         if started.as_ref().is_ok_and(|is_up| *is_up) {
@@ -108,7 +108,11 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// It does not run.
-    pub async fn start_traefik(ctx: &'a ScenarioContext, place: Place, settings: String) -> Result<Self, Error> {
+    pub async fn start_traefik(
+        ctx: &'a ScenarioContext,
+        identity: PodIdentity,
+        settings: String,
+    ) -> Result<Self, Error> {
         let mut traefik = agent_pod::container("traefik", TRAEFIK);
         traefik["command"] = json!(["traefik"]);
         traefik["args"] = json!([
@@ -122,7 +126,7 @@ impl<'a> Proxy<'a> {
         ]);
         let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let files = json!({"routes.yaml": settings});
-        let component = ComponentPod::start(ctx, place, files, vec![traefik], listens).await?;
+        let component = ComponentPod::start(ctx, identity, files, vec![traefik], listens).await?;
         let proxy = Self { component, configuration: settings, hides_errors: true };
         let why = match proxy.component.is_up(STARTS_WITHIN, is_ready).await {
             Ok(true) => return Ok(proxy),

@@ -2,7 +2,7 @@
 //! which sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
-use crate::workload::component_pod::{ComponentPod, Place};
+use crate::workload::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
@@ -116,14 +116,14 @@ impl<'a> Prometheus<'a> {
     /// Inner error: Prometheus rejected the rules, with its message. Outer error: it could not be run.
     pub async fn start(
         ctx: &'a ScenarioContext,
-        place: Place,
+        identity: PodIdentity,
         settings: &Settings,
     ) -> Result<Result<Self, String>, Error> {
         // Nothing listens on this port, so the pod is never ready and none of the deployment's Services routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let containers = settings.containers(ctx.cluster().agent_image());
         let prometheus =
-            Self { ctx, component: ComponentPod::start(ctx, place, settings.files(), containers, never).await? };
+            Self { ctx, component: ComponentPod::start(ctx, identity, settings.files(), containers, never).await? };
         match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
             Err(error) => match prometheus.logged_error().await {

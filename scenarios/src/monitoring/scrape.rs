@@ -9,7 +9,7 @@ use super::prometheus::{Prometheus, Settings, Side};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
 use super::{kube_state, waits};
-use crate::workload::component_pod::Place;
+use crate::workload::component_pod::PodIdentity;
 use crate::workload::{Load, start_load};
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
@@ -64,7 +64,7 @@ impl Scenario for MonitoringScrape {
         let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
         let rules = rules(ctx.deployed_objects());
         let settings = settings(ctx, monitoring, &rules).await?;
-        let place = place(deployment, monitoring);
+        let identity = identity(deployment, monitoring);
         let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
         let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
         let excuses = Excuses::new(in_use.flat_map(|(_, it)| relabelings::left_out(it)).collect(), &rules);
@@ -73,7 +73,7 @@ impl Scenario for MonitoringScrape {
         for (monitor, finding) in &rejected {
             ctx.record(judge.check(names::TARGET_SCRAPED, monitor).broken(finding.clone()));
         }
-        let prometheus = match Prometheus::start(ctx, place, &settings).await? {
+        let prometheus = match Prometheus::start(ctx, identity, &settings).await? {
             Ok(prometheus) => prometheus,
             Err(rule_error) => {
                 for alert in &monitoring.alerts {
@@ -124,16 +124,18 @@ async fn settings(ctx: &ScenarioContext, monitoring: &Monitoring, rules: &Value)
 }
 
 /// Where the deployment expects Prometheus.
-fn place(deployment: Deployment<'_>, monitoring: &Monitoring) -> Place {
+fn identity(deployment: Deployment<'_>, monitoring: &Monitoring) -> PodIdentity {
     let from = monitoring.from.as_ref().map(|from| from.value.as_str());
     let workload = from.and_then(|name| deployment.workload(name));
     let mut peers = deployment.contract.network.iter().flat_map(|network| &network.peers);
     let peer = peers.find(|peer| from == Some(peer.name.value.as_str()));
     match (workload, peer) {
-        (Some(workload), _) => Place { namespace: workload.namespace.value.clone(), labels: workload.labels.clone() },
-        (None, Some(peer)) => Place { namespace: peer.namespace.clone(), labels: peer.labels.clone() },
+        (Some(workload), _) => {
+            PodIdentity { namespace: workload.namespace.value.clone(), labels: workload.labels.clone() }
+        }
+        (None, Some(peer)) => PodIdentity { namespace: peer.namespace.clone(), labels: peer.labels.clone() },
         // The usual namespace.
-        (None, None) => Place { namespace: "monitoring".to_owned(), labels: Labels::new() },
+        (None, None) => PodIdentity { namespace: "monitoring".to_owned(), labels: Labels::new() },
     }
 }
 

@@ -105,13 +105,13 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pod: Option<Arc<
     let Some(pod) = pod else {
         return check.unknown(Finding::not_observed(NotObserved::NoReadyPod));
     };
-    let places = match places(&pod) {
-        Ok(places) => places,
+    let to_inspect = match to_inspect(&pod) {
+        Ok(to_inspect) => to_inspect,
         Err(reason) => return check.unknown(Finding::not_observed(reason)),
     };
     let has_own_filter = ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(OWN_FILTER));
     let (mut seen, mut unseen) = (Vec::new(), BTreeMap::new());
-    for (container, found) in join_all(places.into_iter().map(|place| look(ctx, place))).await {
+    for (container, found) in join_all(to_inspect.into_iter().map(|inspected| look(ctx, inspected))).await {
         match found {
             Ok(mut found) => {
                 if has_own_filter && !asks_for_filter(&pod, &container) {
@@ -143,7 +143,7 @@ fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) 
 
 /// A container to inspect.
 #[derive(Debug, PartialEq, Eq)]
-struct Place {
+struct InspectedContainer {
     namespace: String,
     pod: String,
     container: String,
@@ -157,7 +157,7 @@ struct Place {
 ///
 /// # Errors
 /// The containers share a process namespace, so their processes cannot be distinguished.
-fn places(pod: &Pod) -> Result<Vec<Place>, NotObserved> {
+fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, NotObserved> {
     let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
     let shares = |spec: &k8s_openapi::api::core::v1::PodSpec| {
         spec.host_pid == Some(true) || spec.share_process_namespace == Some(true)
@@ -171,14 +171,14 @@ fn places(pod: &Pod) -> Result<Vec<Place>, NotObserved> {
         .iter()
         .flat_map(|status| status.container_statuses.iter().chain(&status.init_container_statuses).flatten());
     let runs = |status: &&ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
-    let places = statuses.filter(runs).enumerate().map(|(index, status)| Place {
+    let to_inspect = statuses.filter(runs).enumerate().map(|(index, status)| InspectedContainer {
         namespace: namespace.clone(),
         pod: name.clone(),
         container: status.name.clone(),
         beside: format!("gauntlet-look-{}", added + index),
         token: token(pod, &status.name),
     });
-    Ok(places.collect())
+    Ok(to_inspect.collect())
 }
 
 /// Whether a container has a seccomp profile, its own or its pod's.
@@ -207,11 +207,11 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
 }
 
 /// Inspects a container, and returns its name and confinement.
-async fn look(ctx: &ScenarioContext, place: Place) -> (String, Result<Confinement, String>) {
-    let beside = ContainerRef { namespace: &place.namespace, pod: &place.pod, container: &place.beside };
-    let found = enter(ctx, beside, &place.container).await;
-    let found = found.map(|found| Confinement { token: found.token.or(place.token), ..found });
-    (place.container, found)
+async fn look(ctx: &ScenarioContext, inspected: InspectedContainer) -> (String, Result<Confinement, String>) {
+    let beside = ContainerRef { namespace: &inspected.namespace, pod: &inspected.pod, container: &inspected.beside };
+    let found = enter(ctx, beside, &inspected.container).await;
+    let found = found.map(|found| Confinement { token: found.token.or(inspected.token), ..found });
+    (inspected.container, found)
 }
 
 async fn enter(ctx: &ScenarioContext, beside: ContainerRef<'_>, container: &str) -> Result<Confinement, String> {
@@ -227,11 +227,12 @@ async fn enter(ctx: &ScenarioContext, beside: ContainerRef<'_>, container: &str)
 ///
 /// # Errors
 /// Why it is not running.
-fn is_running(snapshot: &Snapshot, place: ContainerRef<'_>) -> Result<(), String> {
-    let is_it = |pod: &&Arc<Pod>| pod.name_any() == place.pod && pod.namespace().as_deref() == Some(place.namespace);
+fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), String> {
+    let is_it =
+        |pod: &&Arc<Pod>| pod.name_any() == inspected.pod && pod.namespace().as_deref() == Some(inspected.namespace);
     let status = snapshot.pods.iter().find(is_it).and_then(|pod| pod.status.as_ref());
     let mut added = status.iter().flat_map(|status| status.ephemeral_container_statuses.iter().flatten());
-    let state = added.find(|status| status.name == place.container).and_then(|status| status.state.as_ref());
+    let state = added.find(|status| status.name == inspected.container).and_then(|status| status.state.as_ref());
     match state {
         Some(state) if state.running.is_some() => Ok(()),
         Some(state) => {
@@ -276,10 +277,10 @@ mod tests {
             "ephemeralContainers": [{"name": "debugger"}],
             "volumes": [{"name": "vault", "projected": volume(json!("vault"))}, {"name": "api", "projected": volume(Value::Null)}],
         });
-        let places = places(&pod(&spec)).unwrap();
-        let found: Vec<(&str, &str, Option<&str>)> = places
+        let to_inspect = to_inspect(&pod(&spec)).unwrap();
+        let found: Vec<(&str, &str, Option<&str>)> = to_inspect
             .iter()
-            .map(|place| (place.container.as_str(), place.beside.as_str(), place.token.as_deref()))
+            .map(|inspected| (inspected.container.as_str(), inspected.beside.as_str(), inspected.token.as_deref()))
             .collect();
         assert_eq!(found, [("web", "gauntlet-look-1", None), ("proxy", "gauntlet-look-2", Some("/api"))]);
     }
@@ -305,7 +306,7 @@ mod tests {
     #[test]
     fn shared_process_namespaces_are_not_judged() {
         for field in ["hostPID", "shareProcessNamespace"] {
-            assert!(places(&pod(&json!({"containers": [], field: true}))).is_err(), "{field}");
+            assert!(to_inspect(&pod(&json!({"containers": [], field: true}))).is_err(), "{field}");
         }
     }
 

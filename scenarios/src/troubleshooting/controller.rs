@@ -78,7 +78,7 @@ impl<'a> Controller<'a> {
     pub async fn start(ctx: &'a ScenarioContext) -> Result<Self, Error> {
         // Nothing listens on this port, so the pod is never ready and no Service routes to it.
         let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
-        let component = ComponentPod::start(ctx, proxy::place(), json!({}), vec![], never).await?;
+        let component = ComponentPod::start(ctx, proxy::identity(), json!({}), vec![], never).await?;
         let runs = |status: &ContainerStatus| status.state.as_ref().is_some_and(|state| state.running.is_some());
         let all_run = |pod: &Pod| {
             let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
@@ -113,13 +113,13 @@ impl<'a> Controller<'a> {
     async fn routes(&self, ingress: &str) -> Result<Vec<Route>, Error> {
         let mut objects: Vec<Value> = self.ctx.deployed_objects().to_vec();
         let is_it = |object: &Value| object["kind"] == "Ingress" && object["metadata"]["name"] == ingress;
-        let place = objects.iter().position(is_it);
-        let place = place.ok_or_else(|| Error::input(format!("the deployment has no Ingress {ingress}")))?;
-        let namespace = objects[place]["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
+        let index = objects.iter().position(is_it);
+        let index = index.ok_or_else(|| Error::input(format!("the deployment has no Ingress {ingress}")))?;
+        let namespace = objects[index]["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
         let api: Api<Ingress> = Api::namespaced(self.ctx.access().client.clone(), &namespace);
         let live = api.get(ingress).await;
         let live = live.map_err(|error| Error::harness(format!("cannot read {ingress}: {}", error_message(&error))))?;
-        objects[place]["spec"] = json!(live.spec);
+        objects[index]["spec"] = json!(live.spec);
         let own: Vec<Route> = routes(&objects).into_iter().filter(|route| route.ingress == ingress).collect();
         if own.is_empty() { Err(Error::harness(format!("the Ingress {ingress} has no route"))) } else { Ok(own) }
     }

@@ -24,7 +24,7 @@ const ROOM_WITHIN: Duration = Duration::from_secs(120);
 const LAST_LINES: i64 = 50;
 
 /// The pod's namespace and labels.
-pub struct Place {
+pub struct PodIdentity {
     pub namespace: String,
     pub labels: Labels,
 }
@@ -45,7 +45,7 @@ impl<'a> ComponentPod<'a> {
     /// An API request failed, or the namespace's quota has no room for the pod.
     pub async fn start(
         ctx: &'a ScenarioContext,
-        Place { namespace, labels }: Place,
+        PodIdentity { namespace, labels }: PodIdentity,
         settings: Value,
         mut containers: Vec<Value>,
         readiness: Value,

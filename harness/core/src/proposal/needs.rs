@@ -12,7 +12,7 @@ const KEYS_UNKNOWN: &str =
     "The keys of this Secret are unknown. Add them, or move it to `certificates` if it is a TLS Secret.";
 
 /// A namespace and a name in it.
-type Place<'a> = (&'a str, &'a str);
+type NamespacedName<'a> = (&'a str, &'a str);
 
 /// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `further` are Secrets that
 /// clients need.
@@ -83,8 +83,8 @@ fn has_pods(manifest: &Manifest) -> bool {
 }
 
 /// Missing objects of a kind that pods need, each with the first workload that uses it and the referenced keys.
-fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<Place<'a>, (String, BTreeSet<&'a str>)> {
-    let mut missing: BTreeMap<Place<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
+fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> {
+    let mut missing: BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)> = BTreeMap::new();
     for workload in &manifests.workloads {
         let needs: Vec<Needed<'a>> = workload.needs().into_iter().filter(|needed| needed.kind == kind).collect();
         for needed in needs.into_iter().filter(|needed| !manifests.has(kind, workload.namespace, needed.name)) {
@@ -96,14 +96,14 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<Place<'a>, (St
     missing
 }
 
-fn secret(((namespace, name), (from, keys)): (Place<'_>, (String, BTreeSet<&str>))) -> Row {
+fn secret(((namespace, name), (from, keys)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
     let values: BTreeMap<&str, Value> = keys.into_iter().map(|key| (key, json!({"random-hex": 32}))).collect();
     let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
     let row = Row::new(from).asking(unknown).with("name", name).with("namespace", namespace);
     row.with("values", json!(values))
 }
 
-fn claim(((namespace, name), (from, _)): (Place<'_>, (String, BTreeSet<&str>))) -> Row {
+fn claim(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
     Row::new(from).with("name", name).with("namespace", namespace).with("storage", "1Gi")
 }
 

@@ -7,27 +7,27 @@ use std::sync::Arc;
 
 use crate::pod::PodInfo;
 
-type Place = (Reverse<i64>, u64);
+type QueuePosition = (Reverse<i64>, u64);
 
 #[derive(Default)]
 pub struct Queue {
-    line: BTreeMap<Place, Arc<PodInfo>>,
-    aside: BTreeMap<Place, Arc<PodInfo>>,
-    places: HashMap<String, Place>,
+    line: BTreeMap<QueuePosition, Arc<PodInfo>>,
+    aside: BTreeMap<QueuePosition, Arc<PodInfo>>,
+    positions: HashMap<String, QueuePosition>,
     arrivals: u64,
 }
 
 impl Queue {
     /// Enqueues a pod, at its previous position if it had one.
     pub fn add(&mut self, pod: Arc<PodInfo>) {
-        let arrival = self.places.get(pod.uid()).map(|(_, arrival)| *arrival).unwrap_or_else(|| {
+        let arrival = self.positions.get(pod.uid()).map(|(_, arrival)| *arrival).unwrap_or_else(|| {
             self.arrivals += 1;
             self.arrivals
         });
         self.unlist(pod.uid());
-        let place = (Reverse(pod.priority), arrival);
-        self.places.insert(pod.uid().to_owned(), place);
-        self.line.insert(place, pod);
+        let position = (Reverse(pod.priority), arrival);
+        self.positions.insert(pod.uid().to_owned(), position);
+        self.line.insert(position, pod);
     }
 
     /// Takes the next pod. It keeps its place for [`Queue::set_aside`] or [`Queue::add`].
@@ -37,8 +37,8 @@ impl Queue {
 
     /// Parks an unschedulable pod until [`Queue::recall`].
     pub fn set_aside(&mut self, pod: Arc<PodInfo>) {
-        if let Some(place) = self.places.get(pod.uid()) {
-            self.aside.insert(*place, pod);
+        if let Some(position) = self.positions.get(pod.uid()) {
+            self.aside.insert(*position, pod);
         }
     }
 
@@ -49,20 +49,20 @@ impl Queue {
 
     pub fn remove(&mut self, uid: &str) {
         self.unlist(uid);
-        self.places.remove(uid);
+        self.positions.remove(uid);
     }
 
     /// Replaces a queued pod with its newer version, in place. False if it is not queued.
     pub fn refresh(&mut self, pod: &Arc<PodInfo>) -> bool {
-        let Some(place) = self.places.get(pod.uid()) else { return false };
-        let listed = self.line.get_mut(place).or_else(|| self.aside.get_mut(place));
+        let Some(position) = self.positions.get(pod.uid()) else { return false };
+        let listed = self.line.get_mut(position).or_else(|| self.aside.get_mut(position));
         listed.map(|listed| *listed = pod.clone()).is_some()
     }
 
     fn unlist(&mut self, uid: &str) {
-        if let Some(place) = self.places.get(uid) {
-            self.line.remove(place);
-            self.aside.remove(place);
+        if let Some(position) = self.positions.get(uid) {
+            self.line.remove(position);
+            self.aside.remove(position);
         }
     }
 }

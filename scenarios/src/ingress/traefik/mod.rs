@@ -14,7 +14,7 @@ use super::routes::{silent, undeclared};
 use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
-use crate::workload::component_pod::Place;
+use crate::workload::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
@@ -73,8 +73,8 @@ pub async fn judge(ctx: &ScenarioContext) -> Result<bool, Error> {
     if !table.left_out.is_empty() {
         ctx.remark(Remark::MiddlewaresLeftOut { kinds: table.left_out.iter().cloned().collect() });
     }
-    let place = Place { namespace: instance.namespace, labels: instance.labels };
-    let proxy = match Proxy::start_traefik(ctx, place, table.settings()).await {
+    let identity = PodIdentity { namespace: instance.namespace, labels: instance.labels };
+    let proxy = match Proxy::start_traefik(ctx, identity, table.settings()).await {
         Ok(proxy) => proxy,
         Err(why) => {
             for owner in routes.into_keys() {

@@ -399,8 +399,8 @@ impl ContainerRuntime for Runc {
             (running.handle.clone(), running.pid, running.config.clone())
         };
         let cgroups = self.cgroups.as_ref().map(|cgroups| cgroups.procs(&config.cgroup)).unwrap_or_default();
-        let place = exec::Place { launcher: self.launcher.clone(), handle, pid, config, cgroups };
-        Ok(exec::start(place, options).await)
+        let target = exec::ExecTarget { launcher: self.launcher.clone(), handle, pid, config, cgroups };
+        Ok(exec::start(target, options).await)
     }
 
     fn attach(&self, id: &str, options: &ExecOptions) -> Result<ExecSession, RuntimeError> {

@@ -17,7 +17,7 @@ use crate::runtime::runc::{handle_of, reap};
 use crate::runtime::spec;
 
 /// Where a command is to run.
-pub struct Place {
+pub struct ExecTarget {
     pub launcher: Arc<Launcher>,
     /// The container's first process, as a process file descriptor.
     pub handle: Arc<OwnedFd>,
@@ -28,7 +28,7 @@ pub struct Place {
     pub cgroups: Vec<File>,
 }
 
-impl Place {
+impl ExecTarget {
     fn request(&self, command: &[String], terminal: bool) -> Request {
         let config = &self.config;
         let mut env = config.env.clone();
@@ -86,20 +86,25 @@ impl Drop for Process {
 }
 
 /// Starts a command. A refusal is worded as OCI runtimes word it.
-pub async fn spawn(place: Place, command: &[String], stdio: [OwnedFd; 3], terminal: bool) -> Result<Process, String> {
+pub async fn spawn(
+    target: ExecTarget,
+    command: &[String],
+    stdio: [OwnedFd; 3],
+    terminal: bool,
+) -> Result<Process, String> {
     let Some(program) = command.first() else {
         return Err(refusal("exec: no command was given"));
     };
-    let request = place.request(command, terminal);
+    let request = target.request(command, terminal);
     // A separate task completes even if the caller is cancelled; dropping the process then kills it.
-    let started = tokio::spawn(start(place, request, stdio)).await.map_err(io::Error::other).flatten();
+    let started = tokio::spawn(start(target, request, stdio)).await.map_err(io::Error::other).flatten();
     started.map_err(|error| explain(program, &error))
 }
 
-async fn start(place: Place, request: Request, stdio: [OwnedFd; 3]) -> io::Result<Process> {
+async fn start(target: ExecTarget, request: Request, stdio: [OwnedFd; 3]) -> io::Result<Process> {
     let send = move || {
-        let descriptors = Descriptors { stdio, container: &place.handle, cgroups: &place.cgroups };
-        place.launcher.send(&request, &descriptors)
+        let descriptors = Descriptors { stdio, container: &target.handle, cgroups: &target.cgroups };
+        target.launcher.send(&request, &descriptors)
     };
     let answer = tokio::task::spawn_blocking(send).await.map_err(io::Error::other)??;
     let mut text = Vec::new();

@@ -27,7 +27,7 @@ use tokio::net::unix::pipe;
 use tokio::sync::{mpsc, oneshot};
 
 use super::console::terminal_in;
-pub use command::Place;
+pub use command::ExecTarget;
 use command::Process;
 pub use launcher::{Launcher, dispatch, receive};
 
@@ -38,13 +38,13 @@ const CHUNKS: usize = 32;
 const DRAIN: Duration = Duration::from_secs(1);
 
 /// Starts a command. A start failure is reported through the session's exit, as container runtimes do.
-pub async fn start(place: Place, options: &ExecOptions) -> ExecSession {
+pub async fn start(target: ExecTarget, options: &ExecOptions) -> ExecSession {
     let (sender, output) = mpsc::channel(CHUNKS);
     let (exited, exit) = oneshot::channel();
     let mut session = ExecSession { stdin: None, output, resize: None, exit };
     let started = match options.tty {
-        true => with_terminal(place, options, &sender, &mut session).await,
-        false => with_pipes(place, options, &sender, &mut session).await,
+        true => with_terminal(target, options, &sender, &mut session).await,
+        false => with_pipes(target, options, &sender, &mut session).await,
     };
     match started {
         Ok((process, pumps)) => drop(tokio::spawn(supervise(process, exited, sender, pumps))),
@@ -57,14 +57,14 @@ type Pumps = Vec<tokio::task::JoinHandle<()>>;
 type Started = Result<(Process, Pumps), String>;
 
 async fn with_pipes(
-    place: Place,
+    target: ExecTarget,
     options: &ExecOptions,
     sender: &mpsc::Sender<ExecOutput>,
     session: &mut ExecSession,
 ) -> Started {
     let failed = |error: io::Error| format!("making pipes: {error}");
     let pipes = Pipes::make(options.stdin).map_err(failed)?;
-    let process = command::spawn(place, &options.command, pipes.theirs, false).await?;
+    let process = command::spawn(target, &options.command, pipes.theirs, false).await?;
     session.stdin = pipes.stdin.map(feed);
     let out = tokio::spawn(pump(pipes.stdout, sender.clone(), ExecOutput::Stdout));
     let err = tokio::spawn(pump(pipes.stderr, sender.clone(), ExecOutput::Stderr));
@@ -96,17 +96,17 @@ impl Pipes {
 }
 
 async fn with_terminal(
-    place: Place,
+    target: ExecTarget,
     options: &ExecOptions,
     sender: &mpsc::Sender<ExecOutput>,
     session: &mut ExecSession,
 ) -> Started {
     let failed = |error: io::Error| format!("opening a terminal: {error}");
-    let (master, slave) = terminal_in(place.pid).map_err(failed)?;
+    let (master, slave) = terminal_in(target.pid).map_err(failed)?;
     let clone_file = |fd: &OwnedFd| fd.try_clone().map(|fd| File::from_std(fd.into())).map_err(failed);
     let clone_slave = || slave.try_clone().map_err(failed);
     let process =
-        command::spawn(place, &options.command, [clone_slave()?, clone_slave()?, clone_slave()?], true).await?;
+        command::spawn(target, &options.command, [clone_slave()?, clone_slave()?, clone_slave()?], true).await?;
     // Close this copy of the slave: otherwise reading the master would never reach EOF.
     drop(slave);
     if options.stdin {
