@@ -46,7 +46,7 @@ pub struct AskArgs {
 
 /// The response to a request.
 #[derive(Debug, Default, Serialize)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     /// `X-Upstream`, if present.
     pub upstream: Option<String>,
@@ -73,14 +73,14 @@ pub struct Answer {
 ///
 /// # Errors
 /// No response was received.
-pub async fn ask(args: &AskArgs) -> Result<Answer> {
+pub async fn ask(args: &AskArgs) -> Result<Response> {
     match args.idle {
         None => http(args).await,
         Some(idle) => websocket(&args.url, args.at, Duration::from_secs(idle)).await,
     }
 }
 
-async fn http(args: &AskArgs) -> Result<Answer> {
+async fn http(args: &AskArgs) -> Result<Response> {
     let url: reqwest::Url = args.url.parse().context("not a URL")?;
     let host = url.host_str().context("the URL has no host")?.to_owned();
     let client = http_client::plain(|builder| {
@@ -100,7 +100,7 @@ async fn http(args: &AskArgs) -> Result<Answer> {
     };
     let answer = request.send().await.context("no answer")?;
     let found = |name: &str| text(answer.headers(), name);
-    let response = Answer {
+    let response = Response {
         status: answer.status().as_u16(),
         upstream: found("x-upstream"),
         address: found("x-upstream-address"),
@@ -111,7 +111,7 @@ async fn http(args: &AskArgs) -> Result<Answer> {
         allow_methods: found("access-control-allow-methods"),
     };
     let body = if args.body { Some(answer.text().await.context("the response body could not be read")?) } else { None };
-    Ok(Answer { body, ..response })
+    Ok(Response { body, ..response })
 }
 
 /// The cookies that a response sets, as a `Cookie` header. The last cookie of a name wins.
@@ -128,11 +128,11 @@ fn text(headers: &HeaderMap, name: &str) -> Option<String> {
 }
 
 /// A response with only a status.
-fn only(status: u16) -> Answer {
-    Answer { status, ..Answer::default() }
+fn only(status: u16) -> Response {
+    Response { status, ..Response::default() }
 }
 
-async fn websocket(url: &str, at: SocketAddr, idle: Duration) -> Result<Answer> {
+async fn websocket(url: &str, at: SocketAddr, idle: Duration) -> Result<Response> {
     let stream = TcpStream::connect(at).await.context("no connection")?;
     let opened =
         timeout(REQUEST_TIMEOUT, client_async(url.replacen("http", "ws", 1), stream)).await.context("no answer")?;

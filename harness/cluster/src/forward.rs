@@ -32,7 +32,7 @@ impl fmt::Display for Port<'_> {
 
 /// An HTTP response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     pub body: String,
 }
@@ -42,7 +42,7 @@ pub struct Answer {
 ///
 /// # Errors
 /// Nothing listens there, or there was no answer before the deadline.
-pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Answer, Error> {
+pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Response, Error> {
     ask(access, port, GetRequest { path, header: None, wants_body: true }, deadline).await
 }
 
@@ -70,7 +70,7 @@ struct GetRequest<'a> {
     wants_body: bool,
 }
 
-async fn ask(access: &Access, port: Port<'_>, question: GetRequest<'_>, deadline: Duration) -> Result<Answer, Error> {
+async fn ask(access: &Access, port: Port<'_>, question: GetRequest<'_>, deadline: Duration) -> Result<Response, Error> {
     let path = question.path;
     let asking = retry::over_broken_streams(&access.retry_stats, || once(access, port, question));
     let asked = tokio::time::timeout(deadline, asking).await;
@@ -96,7 +96,7 @@ pub(crate) async fn connect(
     Ok((stream, refusal))
 }
 
-async fn once(access: &Access, port: Port<'_>, question: GetRequest<'_>) -> Result<Answer, Interrupted> {
+async fn once(access: &Access, port: Port<'_>, question: GetRequest<'_>) -> Result<Response, Interrupted> {
     let (stream, refusal) = connect(access, port).await?;
     tokio::select! {
         biased;
@@ -108,7 +108,7 @@ async fn once(access: &Access, port: Port<'_>, question: GetRequest<'_>) -> Resu
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     question: GetRequest<'_>,
-) -> Result<Answer, Box<dyn std::error::Error + Send + Sync>> {
+) -> Result<Response, Box<dyn std::error::Error + Send + Sync>> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     let request = Request::get(question.path).header(header::HOST, "localhost");
     let request = question.header.into_iter().fold(request, |request, (name, value)| request.header(name, value));
@@ -117,10 +117,10 @@ async fn exchange(
         let response = sender.send_request(request).await?;
         let status = response.status().as_u16();
         if !question.wants_body {
-            return Ok(Answer { status, body: String::new() });
+            return Ok(Response { status, body: String::new() });
         }
         let body = response.into_body().collect().await?.to_bytes();
-        Ok(Answer { status, body: String::from_utf8_lossy(&body).into_owned() })
+        Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
     };
     tokio::select! {
         answer = answer => answer,
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-    async fn answered_with(bytes: &str) -> Result<Answer, String> {
+    async fn answered_with(bytes: &str) -> Result<Response, String> {
         let (client, mut server) = tokio::io::duplex(4096);
         let question = GetRequest { path: "/varz?a=1", header: Some(("Authorization", "Bearer t")), wants_body: true };
         let serving = async {
@@ -153,7 +153,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_answer_is_whole_or_an_error() {
-        let answer = |status, body: &str| Answer { status, body: body.to_owned() };
+        let answer = |status, body: &str| Response { status, body: body.to_owned() };
         let response = answered_with("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok").await;
         assert_eq!(response, Ok(answer(200, "ok")));
         let response = answered_with("HTTP/1.1 503 Service Unavailable\r\n\r\nJetStream is off").await;

@@ -13,13 +13,13 @@ pub enum Request {
     Renew,
     /// Kill a container's processes, and pause those that are started in their place.
     Hold(Container),
-    /// Resume the processes started in the meantime; [`Answer::NotInEffect`] if the container was not held.
+    /// Resume the processes started in the meantime; [`Response::NotInEffect`] if the container was not held.
     Release(Container),
     /// Report the state of a container's processes.
     Look(Container),
     /// Inject a fault into pod networks. A fault with the same id is replaced and keeps its counters.
     Disturb { id: String, rules: Vec<Rule> },
-    /// Remove a fault; [`Answer::NotInEffect`] if it was not active.
+    /// Remove a fault; [`Response::NotInEffect`] if it was not active.
     Restore { id: String },
     /// Report a fault's packet counters.
     Count { id: String },
@@ -60,7 +60,7 @@ pub enum Direction {
 /// The response to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer {
+pub enum Response {
     Done,
     /// There was nothing to revert: it was already reverted, or never applied.
     NotInEffect,
@@ -116,13 +116,13 @@ mod tests {
             assert_eq!(serde_json::from_str::<Request>(&line).unwrap(), request, "{line}");
         }
         for answer in [
-            Answer::Done,
-            Answer::Released { ran_ms: 7 },
-            Answer::Processes { running: 0, still: 2 },
-            Answer::Dialled(Dialled::Refused),
+            Response::Done,
+            Response::Released { ran_ms: 7 },
+            Response::Processes { running: 0, still: 2 },
+            Response::Dialled(Dialled::Refused),
         ] {
             let line = serde_json::to_string(&answer).unwrap();
-            assert_eq!(serde_json::from_str::<Answer>(&line).unwrap(), answer, "{line}");
+            assert_eq!(serde_json::from_str::<Response>(&line).unwrap(), answer, "{line}");
         }
     }
 }

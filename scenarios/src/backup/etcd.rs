@@ -8,7 +8,7 @@ use super::postgres::trial::refused;
 use super::restore;
 use super::take::{self, Target};
 use super::trip::backup_and_restore;
-use crate::etcd::answers::Answer;
+use crate::etcd::answers::EtcdStatus;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use async_trait::async_trait;
@@ -78,7 +78,7 @@ impl TestDataset for EtcdDataset<'_> {
     /// All members follow one leader, which serves all reads.
     async fn is_at_rest(&self) -> Result<(), String> {
         let answer = self.tool.ask(&["control", "peers"], ANSWERS_WITHIN).await?;
-        Answer::parse(&answer)?.leader(self.members).map(drop)
+        EtcdStatus::parse(&answer)?.leader(self.members).map(drop)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::dataset::TestDataset;
 use super::take::Target;
-use crate::nats::peers::Answer;
+use crate::nats::peers::NatsStatus;
 use crate::workload::tool::Tool;
 use async_trait::async_trait;
 use gauntlet_core::Error;
@@ -76,7 +76,7 @@ impl TestDataset for NatsDataset<'_> {
     /// Missing streams are ignored: they will not appear later.
     async fn is_at_rest(&self) -> Result<(), String> {
         let answer = self.tool.ask(&["control", "peers"], READS_WITHIN).await?;
-        let answer = Answer::parse(&answer)?;
+        let answer = NatsStatus::parse(&answer)?;
         let is_in_dataset = |name: &&str| self.streams.iter().any(|stream| stream == name);
         let there: Vec<&str> = answer.streams.iter().map(|stream| stream.name.as_str()).filter(is_in_dataset).collect();
         let lacking = answer.not_current(&there);

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct Answer {
+pub struct EtcdStatus {
     members: Vec<Member>,
 }
 
@@ -34,7 +34,7 @@ impl Member {
     }
 }
 
-impl Answer {
+impl EtcdStatus {
     /// # Errors
     /// The text is not a member status.
     pub fn parse(text: &str) -> Result<Self, String> {
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     /// Members `etcd-0` and so on, each with its cluster, its id, its leader and its revision.
-    fn answer(members: &[(&str, &str, &str, u64)]) -> Answer {
+    fn answer(members: &[(&str, &str, &str, u64)]) -> EtcdStatus {
         let member = |(number, (cluster, id, leader, revision)): (usize, &(&str, &str, &str, u64))| Member {
             endpoint: format!("http://etcd-{number}.etcd.shop.svc:2379"),
             cluster: (*cluster).to_owned(),
@@ -87,7 +87,7 @@ mod tests {
             revision: *revision,
             error: None,
         };
-        Answer { members: members.iter().enumerate().map(member).collect() }
+        EtcdStatus { members: members.iter().enumerate().map(member).collect() }
     }
 
     #[test]
@@ -108,7 +108,7 @@ mod tests {
             assert_eq!(answer(members).leader(3), expected);
         }
         let text = r#"{"members": [{"endpoint": "http://etcd-0.etcd:2379", "error": "refused"}]}"#;
-        assert_eq!(Answer::parse(text).unwrap().leader(1), Err("etcd-0 does not answer: refused".to_owned()));
+        assert_eq!(EtcdStatus::parse(text).unwrap().leader(1), Err("etcd-0 does not answer: refused".to_owned()));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! enough members are stopped to lose quorum: no write may be acknowledged and no linearizable read answered. Members
 //! that return must catch up, and no acknowledged write may be lost.
 
-use super::answers::Answer;
+use super::answers::EtcdStatus;
 use crate::nats::members::Members;
 use crate::nats::quorum_loss::{await_restart, victims};
 use crate::running;
@@ -155,8 +155,8 @@ impl Loss<'_> {
         self.ctx.check(name, self.etcd.promise).about(Subject::store(self.etcd.name()))
     }
 
-    async fn ask(&self) -> Result<Answer, String> {
-        self.fleet.ask(self.etcd.name(), "peers").await.and_then(|text| Answer::parse(&text))
+    async fn ask(&self) -> Result<EtcdStatus, String> {
+        self.fleet.ask(self.etcd.name(), "peers").await.and_then(|text| EtcdStatus::parse(&text))
     }
 
     /// Checks that all members follow one leader, and returns its pod. Split members would serve clients too, each with

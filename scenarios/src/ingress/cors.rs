@@ -4,7 +4,7 @@
 //! The two differ: the controller treats a list of origins that it cannot parse as `*`, and ignores an origin without a
 //! scheme.
 
-use super::proxy::Answer;
+use super::proxy::Response;
 use super::table::{Annotations, boolean, means_no};
 use gauntlet_core::ingress::IngressMistake;
 use std::collections::BTreeSet;
@@ -89,7 +89,7 @@ fn example(origin: &str) -> String {
 }
 
 /// What is wrong with the answer to a preflight from that origin.
-pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Answer) -> Option<IngressMistake> {
+pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Response) -> Option<IngressMistake> {
     let is_its = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
     match answer.allow_origin.as_ref().filter(is_its) {
         None if is_meant => {
@@ -187,7 +187,7 @@ mod tests {
             (FOREIGN, false, Some("*"), "GET, POST", Some(foreign)),
         ] {
             let answer = json!({"status": 204, "allow_origin": allow_origin, "allow_methods": methods});
-            let answer: Answer = serde_json::from_value(answer).unwrap();
+            let answer: Response = serde_json::from_value(answer).unwrap();
             let wanted = annotations(&[("cors-allow-methods", "GET, POST")]);
             let found = mistake(&wanted, (origin, is_meant), &answer);
             assert_eq!(found, expected, "{origin} {allow_origin:?} {methods}");

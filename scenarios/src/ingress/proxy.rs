@@ -42,7 +42,7 @@ pub struct Proxy<'a> {
 
 /// The response to a request through the proxy.
 #[derive(Debug, Deserialize)]
-pub struct Answer {
+pub struct Response {
     pub status: u16,
     /// Absent where nginx answered itself.
     upstream: Option<String>,
@@ -74,7 +74,7 @@ impl Display for Burst {
     }
 }
 
-impl Answer {
+impl Response {
     /// Whether the answer is that of a pod, whatever it says.
     pub fn is_from_pod(&self) -> bool {
         self.status == 101 || self.upstream.as_deref().is_some_and(|time| !time.is_empty() && time != "-")
@@ -148,20 +148,20 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask(&self, url: &str, idle: Option<u64>) -> Result<Answer, String> {
+    pub async fn ask(&self, url: &str, idle: Option<u64>) -> Result<Response, String> {
         let seconds = idle.map(|idle| format!("--idle={idle}"));
         let options: Vec<&str> = seconds.as_deref().into_iter().collect();
         let longer = Duration::from_secs(idle.unwrap_or_default());
-        let answer: Answer = self.component.ask((url, PORT), &options, longer).await?;
+        let answer: Response = self.component.ask((url, PORT), &options, longer).await?;
         let is_error = self.hides_errors && matches!(answer.status, 502..=504);
-        Ok(Answer { upstream: answer.upstream.filter(|_| !is_error), ..answer })
+        Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
 
     /// Requests a URL over plain HTTP, whereas [`Proxy::ask`] simulates HTTPS.
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask_plainly(&self, url: &str) -> Result<Answer, String> {
+    pub async fn ask_plainly(&self, url: &str) -> Result<Response, String> {
         self.component.ask((url, PLAIN_PORT), &[], Duration::ZERO).await
     }
 
@@ -169,7 +169,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn ask_with_cookie(&self, url: &str, cookie: &str) -> Result<Answer, String> {
+    pub async fn ask_with_cookie(&self, url: &str, cookie: &str) -> Result<Response, String> {
         self.component.ask((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
     }
 
@@ -177,7 +177,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn preflight(&self, url: &str, origin: &str) -> Result<Answer, String> {
+    pub async fn preflight(&self, url: &str, origin: &str) -> Result<Response, String> {
         self.component.ask((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
     }
 

@@ -3,7 +3,7 @@
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Server-side HTTPS enforcement through redirect".
 
 use super::nginx::PLAIN_PORT;
-use super::proxy::Answer;
+use super::proxy::Response;
 use super::table::{Annotations, Route, boolean, means_no};
 use gauntlet_core::ingress::IngressMistake;
 
@@ -24,7 +24,7 @@ pub fn is_wanted(wanted: &Annotations) -> bool {
 }
 
 /// What is wrong with the answer to a request over plain HTTP. A program may redirect by itself.
-pub fn mistake(answer: &Answer) -> Option<IngressMistake> {
+pub fn mistake(answer: &Response) -> Option<IngressMistake> {
     let (status, location) = (answer.status, answer.location.as_deref().unwrap_or_default());
     match status {
         301 | 302 | 303 | 307 | 308 if location.starts_with("https://") => None,

@@ -3,7 +3,7 @@
 //! configured.
 
 use super::nginx::configuration;
-use super::proxy::{Answer, Proxy};
+use super::proxy::{Proxy, Response};
 use super::table::{Owner, Route, routes, subject};
 use super::{affinity, credentials, settings, traefik};
 use gauntlet_core::contract::Deployment;
@@ -133,7 +133,7 @@ pub async fn silent(ctx: &ScenarioContext, proxy: &Proxy<'_>, routes: &[&Route])
     for url in led.map(|route| route.url()).collect::<BTreeSet<String>>() {
         let look = async || match proxy.ask(&url, None).await {
             Ok(answer) if answer.is_from_pod() => Ok(()),
-            Ok(Answer { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
+            Ok(Response { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
             Err(why) => Err(why),
         };
         if let Err(late) = ctx.poll_until(&format!("an answer on {url}"), ANSWERS_WITHIN, look).await {

@@ -2,7 +2,7 @@
 //! restarted.
 
 use super::members::Members;
-use super::peers::Answer;
+use super::peers::NatsStatus;
 use super::{AT_WORK_WITHIN, JetStream};
 use crate::running::{self, Running};
 use crate::workload::checks::{self, Allowance, Served};
@@ -36,7 +36,7 @@ pub(super) async fn stream_replicas(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
     fleet: &Fleet<'_>,
-) -> Result<Answer, Error> {
+) -> Result<NatsStatus, Error> {
     let answer = await_current(ctx, jetstream, fleet, AT_WORK_WITHIN).await;
     let answer =
         answer.map_err(|late| Error::harness(format!("the streams are not healthy before the fault: {late}")))?;
@@ -49,8 +49,8 @@ pub(super) async fn stream_replicas(
 }
 
 /// Queries the peers for their state.
-pub(super) async fn ask(jetstream: JetStream<'_>, fleet: &Fleet<'_>) -> Result<Answer, String> {
-    fleet.ask(jetstream.name(), "peers").await.and_then(|text| Answer::parse(&text))
+pub(super) async fn ask(jetstream: JetStream<'_>, fleet: &Fleet<'_>) -> Result<NatsStatus, String> {
+    fleet.ask(jetstream.name(), "peers").await.and_then(|text| NatsStatus::parse(&text))
 }
 
 /// Waits until every stream and consumer has a live leader that reports all replicas as current.
@@ -59,7 +59,7 @@ async fn await_current(
     jetstream: JetStream<'_>,
     fleet: &Fleet<'_>,
     within: Duration,
-) -> Result<Answer, TimedOut<String>> {
+) -> Result<NatsStatus, TimedOut<String>> {
     let own = fleet.stream();
     let streams: Vec<&str> = jetstream.streams.iter().map(String::as_str).chain([own.as_str()]).collect();
     let look = async || {

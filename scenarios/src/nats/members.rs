@@ -1,7 +1,7 @@
 //! Maps a store's peers to pods, and computes how long their liveness probes tolerate failure.
 
 use super::checks;
-use super::peers::{self, Answer};
+use super::peers::{self, NatsStatus};
 use super::{AT_WORK_WITHIN, JetStream, LOST_QUORUM};
 use crate::running::{Instance, Running};
 use crate::workload::Fleet;
@@ -77,7 +77,7 @@ impl<'a> Members<'a> {
     ///
     /// # Errors
     /// No pod is the leader.
-    pub fn leader_of(&self, answer: &Answer, stream: &str) -> Result<String, Error> {
+    pub fn leader_of(&self, answer: &NatsStatus, stream: &str) -> Result<String, Error> {
         let leader = answer.leader_of(stream).and_then(|server| self.pods.get(server)).cloned();
         leader.ok_or_else(|| Error::harness(format!("no pod is the leader of {stream}")))
     }
@@ -124,7 +124,7 @@ impl<'a> Members<'a> {
 }
 
 /// Each member's pod, by the name of its endpoint's host.
-fn named(answer: &Answer, live: &[String]) -> Result<BTreeMap<String, String>, String> {
+fn named(answer: &NatsStatus, live: &[String]) -> Result<BTreeMap<String, String>, String> {
     let mut pods = BTreeMap::new();
     for server in &answer.servers {
         let label = peers::label(server.host());
@@ -153,8 +153,8 @@ fn time_to_fail(probe: &Probe) -> Duration {
 mod tests {
     use super::*;
 
-    fn answer(servers: &str) -> Answer {
-        Answer::parse(&format!(r#"{{"servers": {servers}, "streams": []}}"#)).unwrap()
+    fn answer(servers: &str) -> NatsStatus {
+        NatsStatus::parse(&format!(r#"{{"servers": {servers}, "streams": []}}"#)).unwrap()
     }
 
     #[test]

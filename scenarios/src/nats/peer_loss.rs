@@ -4,7 +4,7 @@
 
 use super::checks::{self, Window};
 use super::members::Members;
-use super::peers::Answer;
+use super::peers::NatsStatus;
 use super::{AT_WORK, JetStream, LOAD};
 use crate::workload::{Fleet, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -60,7 +60,12 @@ impl Scenario for PeerLoss {
 }
 
 /// The order in which pods are killed: the leader of the stream under load first, then the others in random order.
-fn order(ctx: &ScenarioContext, answer: &Answer, members: &Members<'_>, stream: &str) -> Result<Vec<String>, Error> {
+fn order(
+    ctx: &ScenarioContext,
+    answer: &NatsStatus,
+    members: &Members<'_>,
+    stream: &str,
+) -> Result<Vec<String>, Error> {
     let leader = members.leader_of(answer, stream)?;
     let mut rest: Vec<String> = members.pods().into_iter().filter(|pod| *pod != leader).collect();
     let mut order = vec![leader];

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// The members with their server names, and every stream as its leader reports it.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Answer {
+pub struct NatsStatus {
     pub servers: Vec<Server>,
     pub streams: Vec<Stream>,
 }
@@ -65,7 +65,7 @@ pub struct Peer {
     pub lag: u64,
 }
 
-impl Answer {
+impl NatsStatus {
     /// # Errors
     /// The text cannot be parsed.
     pub fn parse(text: &str) -> Result<Self, String> {
@@ -160,7 +160,7 @@ mod tests {
         json!({"name": name, "current": current, "offline": offline, "lag": lag})
     }
 
-    fn answer(leader: Option<&str>, followers: &[Value], consumer: &[Value]) -> Answer {
+    fn answer(leader: Option<&str>, followers: &[Value], consumer: &[Value]) -> NatsStatus {
         let text = json!({
             "servers": [{"endpoint": "tls://a:1", "name": "a"}, {"endpoint": "tls://b:1", "error": "dead"}],
             "streams": [{
@@ -168,7 +168,7 @@ mod tests {
                 "consumers": [{"name": "c", "replicas": 1, "group": {"leader": "a", "followers": consumer}}],
             }],
         });
-        Answer::parse(&text.to_string()).unwrap()
+        NatsStatus::parse(&text.to_string()).unwrap()
     }
 
     fn fine(name: &str) -> Value {
@@ -211,7 +211,7 @@ mod tests {
         let answer = answer(Some("a"), &[], &[]);
         assert_eq!(answer.not_current(&["T"]), ["there is no stream T"]);
         let silent = r#"{"servers": [], "streams": [{"name": "S", "error": "no answer"}]}"#;
-        assert_eq!(Answer::parse(silent).unwrap().not_current(&["S"]), ["S: no answer"]);
+        assert_eq!(NatsStatus::parse(silent).unwrap().not_current(&["S"]), ["S: no answer"]);
     }
 
     #[test]
@@ -230,7 +230,7 @@ mod tests {
             {"endpoint": "tls://n-3.n.svc:4222", "error": "nats does not answer", "other_names": null}
         ]}"#;
         let (server, name, covers) = ("n-2".to_owned(), "n-2.n.svc".to_owned(), vec!["redis".to_owned()]);
-        assert_eq!(Answer::parse(text).unwrap().not_covered(), [NameNotCovered { server, name, covers }]);
+        assert_eq!(NatsStatus::parse(text).unwrap().not_covered(), [NameNotCovered { server, name, covers }]);
     }
 
     #[test]

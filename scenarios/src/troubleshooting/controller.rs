@@ -35,7 +35,7 @@ struct Probed {
 
 /// The output of `agent ask`.
 #[derive(Deserialize)]
-struct Answer {
+struct Response {
     status: u16,
     #[serde(default)]
     body: Option<String>,
@@ -144,7 +144,7 @@ impl<'a> Controller<'a> {
         let found = api.get(service).await.map_err(|error| error_message(&error))?;
         let ip = found.spec.and_then(|spec| spec.cluster_ip).ok_or_else(|| format!("{service} has no address"))?;
         let at = format!("--at={ip}:{port}");
-        let answer: Answer = self.component.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
+        let answer: Response = self.component.agent(&[&["ask", url, &at], options].concat(), Duration::ZERO).await?;
         let body = answer.body.unwrap_or_default();
         if !(200..300).contains(&answer.status) {
             return Err(format!("{url} answers with status {}: {body}", answer.status));

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use gauntlet_core::node_agent::{Answer, Container};
+use gauntlet_core::node_agent::{Container, Response};
 use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -127,9 +127,9 @@ impl Holds {
 }
 
 /// Counts a container's running and stopped processes.
-pub fn processes(proc: &Path, container: &Container) -> Answer {
+pub fn processes(proc: &Path, container: &Container) -> Response {
     let (still, running): (Vec<Process>, Vec<Process>) = of(proc, container).into_iter().partition(Process::is_still);
-    Answer::Processes { running: running.len(), still: still.len() }
+    Response::Processes { running: running.len(), still: still.len() }
 }
 
 fn of(proc: &Path, container: &Container) -> Vec<Process> {

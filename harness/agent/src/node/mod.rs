@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
-use gauntlet_core::node_agent::{Answer, Request};
+use gauntlet_core::node_agent::{Request, Response};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
@@ -182,41 +182,41 @@ impl Node {
         let mut line = String::new();
         BufReader::new(reader).read_line(&mut line).await.context("the request could not be read")?;
         let answer = match serde_json::from_str::<Request>(&line) {
-            Err(error) => Answer::Failed(format!("the request cannot be parsed: {error}")),
+            Err(error) => Response::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
                 *lock(&self.renewed_at) = Instant::now();
                 // Signals, namespaces, nft and connection attempts all block.
                 let done = tokio::task::spawn_blocking(move || self.handle(request))
                     .await
                     .context("the request handler panicked")?;
-                done.unwrap_or_else(|error| Answer::Failed(format!("{error:#}")))
+                done.unwrap_or_else(|error| Response::Failed(format!("{error:#}")))
             }
         };
         let answer = serde_json::to_string(&answer).context("the answer cannot be written")?;
         writer.write_all(format!("{answer}\n").as_bytes()).await.context("the client has disconnected")
     }
 
-    fn handle(&self, request: Request) -> Result<Answer> {
+    fn handle(&self, request: Request) -> Result<Response> {
         match request {
             Request::Renew => {}
             Request::Hold(container) => lock(&self.holds).hold(&self.proc, container)?,
             Request::Release(container) => {
                 let ran = lock(&self.holds).release(&self.proc, &container)?;
-                return Ok(ran.map_or(Answer::NotInEffect, |ran| Answer::Released { ran_ms: millis(ran) }));
+                return Ok(ran.map_or(Response::NotInEffect, |ran| Response::Released { ran_ms: millis(ran) }));
             }
             Request::Look(container) => return Ok(hold::processes(&self.proc, &container)),
             Request::Disturb { id, rules } => lock(&self.faults).put(&self.proc, &id, rules)?,
             Request::Restore { id } => return lock(&self.faults).remove(&id).map(heal_answer),
             Request::Count { id } => return lock(&self.faults).count(&id),
-            Request::Network => return netns::rules_and_routes(&self.proc).map(Answer::Text),
+            Request::Network => return netns::rules_and_routes(&self.proc).map(Response::Text),
             Request::Dial { pod, address, within_ms } => {
                 let to: SocketAddr =
                     address.parse().with_context(|| format!("{address} is not an address with a port"))?;
                 let network = netns::of_pod(&self.proc, &pod)?;
-                return network.dial(to, Duration::from_millis(within_ms)).map(Answer::Dialled);
+                return network.dial(to, Duration::from_millis(within_ms)).map(Response::Dialled);
             }
         }
-        Ok(Answer::Done)
+        Ok(Response::Done)
     }
 }
 
@@ -224,8 +224,8 @@ fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn heal_answer(was_in_effect: bool) -> Answer {
-    if was_in_effect { Answer::Done } else { Answer::NotInEffect }
+fn heal_answer(was_in_effect: bool) -> Response {
+    if was_in_effect { Response::Done } else { Response::NotInEffect }
 }
 
 /// Ignores lock poisoning: healing relies on the node's observed state.

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use embedded_traffic::rules::{COUNTERS, read_counters};
-use gauntlet_core::node_agent::{Answer, Direction, Rule};
+use gauntlet_core::node_agent::{Direction, Response, Rule};
 
 use super::netns::{self, Network};
 
@@ -95,7 +95,7 @@ impl Faults {
 
     /// # Errors
     /// There is no such fault here.
-    pub fn count(&self, id: &str) -> Result<Answer> {
+    pub fn count(&self, id: &str) -> Result<Response> {
         let pods = self.by_id.get(id).with_context(|| format!("there is no fault {id} here"))?;
         let table = self.table(id)?;
         let (mut seen, mut dropped) = (0, 0);
@@ -105,7 +105,7 @@ impl Faults {
             seen += counters.seen;
             dropped += counters.dropped;
         }
-        Ok(Answer::Packets { seen, dropped })
+        Ok(Response::Packets { seen, dropped })
     }
 
     /// Removes every table of the run from every container's network.

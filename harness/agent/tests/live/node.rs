@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use crate::PROGRAM;
-use gauntlet_core::node_agent::{Answer, Container, Dialled, Direction, Request, Rule};
+use gauntlet_core::node_agent::{Container, Dialled, Direction, Request, Response, Rule};
 use tempfile::TempDir;
 use test_servers::{Process, await_that, require, strings};
 
@@ -93,7 +93,7 @@ impl Node {
         Container { pod: self.uid(pod), container: "main".into() }
     }
 
-    fn try_ask(&self, request: &Request) -> Result<Answer, String> {
+    fn try_ask(&self, request: &Request) -> Result<Response, String> {
         let socket = format!("--socket={}", self.path("s").display());
         let request = serde_json::to_string(request).unwrap();
         let output = Command::new(PROGRAM).args(["node", "ask", &request, &socket]).output().unwrap();
@@ -103,7 +103,7 @@ impl Node {
         serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())
     }
 
-    fn ask(&self, request: &Request) -> Answer {
+    fn ask(&self, request: &Request) -> Response {
         self.try_ask(request).unwrap()
     }
 
@@ -113,7 +113,7 @@ impl Node {
         Request::Disturb { id: "cut".into(), rules: vec![rule] }
     }
 
-    fn dial(&self, from: &str, to: &str) -> Answer {
+    fn dial(&self, from: &str, to: &str) -> Response {
         let to: SocketAddr = to.parse().unwrap();
         self.ask(&Request::Dial { pod: self.uid(from), address: to.to_string(), within_ms: 1000 })
     }
@@ -152,7 +152,7 @@ fn await_state(pid: i32, wanted: char) {
 /// Checks that all processes of a held container are stopped.
 fn is_stopped(node: &Node, name: &str) -> Result<(), String> {
     match node.ask(&Request::Look(node.container(name))) {
-        Answer::Processes { running: 0, still: 1.. } => Ok(()),
+        Response::Processes { running: 0, still: 1.. } => Ok(()),
         other => Err(format!("{other:?}")),
     }
 }
@@ -173,24 +173,24 @@ pub fn traffic_is_cut_counted_and_restored() {
     let (a, b) = (node.pod("a"), node.pod("b"));
     connect(&a, &b);
     await_that("b to answer a", SOON, || match node.dial("a", "192.0.2.2:8080") {
-        Answer::Dialled(Dialled::Open) => Ok(()),
+        Response::Dialled(Dialled::Open) => Ok(()),
         other => Err(format!("{other:?}")),
     });
-    assert_eq!(node.dial("a", "192.0.2.2:8081"), Answer::Dialled(Dialled::Refused));
-    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Answer::Done);
-    assert_eq!(node.dial("a", "192.0.2.2:8080"), Answer::Dialled(Dialled::Timeout));
-    let Answer::Packets { seen, dropped } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
+    assert_eq!(node.dial("a", "192.0.2.2:8081"), Response::Dialled(Dialled::Refused));
+    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Response::Done);
+    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(Dialled::Timeout));
+    let Response::Packets { seen, dropped } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(dropped > 0 && seen == dropped, "{seen} {dropped}");
     // Injecting the fault again keeps its counters.
-    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Answer::Done);
-    let Answer::Packets { seen: later, .. } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
+    assert_eq!(node.ask(&node.cut("b", "192.0.2.1")), Response::Done);
+    let Response::Packets { seen: later, .. } = node.ask(&Request::Count { id: "cut".into() }) else { panic!() };
     assert!(later >= seen);
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Answer::Done);
-    assert_eq!(node.dial("a", "192.0.2.2:8080"), Answer::Dialled(Dialled::Open));
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Answer::NotInEffect);
+    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::Done);
+    assert_eq!(node.dial("a", "192.0.2.2:8080"), Response::Dialled(Dialled::Open));
+    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::NotInEffect);
     assert!(!has_rules(&b));
-    assert!(matches!(node.ask(&Request::Count { id: "cut".into() }), Answer::Failed(_)));
-    assert!(matches!(node.ask(&node.cut("missing", "192.0.2.1")), Answer::Failed(why) if why.contains("missing")));
+    assert!(matches!(node.ask(&Request::Count { id: "cut".into() }), Response::Failed(_)));
+    assert!(matches!(node.ask(&node.cut("missing", "192.0.2.1")), Response::Failed(why) if why.contains("missing")));
 }
 
 pub fn restarted_container_is_stopped_until_released() {
@@ -198,32 +198,32 @@ pub fn restarted_container_is_stopped_until_released() {
     let node = Node::start(60);
     let mut first = node.pod("a");
     await_that("the container to run", SOON, || match node.ask(&Request::Look(node.container("a"))) {
-        Answer::Processes { running: 1, still: 0 } => Ok(()),
+        Response::Processes { running: 1, still: 0 } => Ok(()),
         other => Err(format!("{other:?}")),
     });
-    assert_eq!(node.ask(&Request::Hold(node.container("a"))), Answer::Done);
+    assert_eq!(node.ask(&Request::Hold(node.container("a"))), Response::Done);
     assert_eq!(first.process.exit_code(), None, "it was not killed");
     let second = node.pod("a");
     // Its child processes are stopped too.
     await_that("the restarted container to be stopped", SOON, || is_stopped(&node, "a"));
     let released = node.ask(&Request::Release(node.container("a")));
-    assert!(matches!(released, Answer::Released { ran_ms: ..10_000 }), "{released:?}");
-    assert_eq!(node.ask(&Request::Release(node.container("a"))), Answer::NotInEffect);
+    assert!(matches!(released, Response::Released { ran_ms: ..10_000 }), "{released:?}");
+    assert_eq!(node.ask(&Request::Release(node.container("a"))), Response::NotInEffect);
     await_state(second.pid, 'S');
     assert!(
-        matches!(node.ask(&Request::Hold(node.container("b"))), Answer::Failed(why) if why.contains("container main"))
+        matches!(node.ask(&Request::Hold(node.container("b"))), Response::Failed(why) if why.contains("container main"))
     );
 }
 
 /// Returns a pod whose traffic is cut, and the stopped replacement of a held one.
 fn disturbed(node: &Node) -> (Pod, Pod) {
     let (a, mut first) = (node.pod("a"), node.pod("b"));
-    assert_eq!(node.ask(&node.cut("a", "192.0.2.1")), Answer::Done);
-    assert_eq!(node.ask(&Request::Hold(node.container("b"))), Answer::Done);
+    assert_eq!(node.ask(&node.cut("a", "192.0.2.1")), Response::Done);
+    assert_eq!(node.ask(&Request::Hold(node.container("b"))), Response::Done);
     first.process.exit_code();
     let second = node.pod("b");
     await_that("the second to be stopped", SOON, || {
-        assert_eq!(node.ask(&Request::Renew), Answer::Done);
+        assert_eq!(node.ask(&Request::Renew), Response::Done);
         is_stopped(node, "b")
     });
     assert!(has_rules(&a), "healed too early");
@@ -234,8 +234,8 @@ fn disturbed(node: &Node) -> (Pod, Pod) {
 fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
     await_state(second.pid, 'S');
     await_no_rules(a);
-    assert_eq!(node.ask(&Request::Release(node.container("b"))), Answer::NotInEffect);
-    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Answer::NotInEffect);
+    assert_eq!(node.ask(&Request::Release(node.container("b"))), Response::NotInEffect);
+    assert_eq!(node.ask(&Request::Restore { id: "cut".into() }), Response::NotInEffect);
 }
 
 pub fn lease_expiry_heals_all_faults() {

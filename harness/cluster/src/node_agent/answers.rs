@@ -1,16 +1,16 @@
 //! Interprets a node agent's response when a fault is healed.
 
 use gauntlet_core::Error;
-use gauntlet_core::node_agent::Answer;
+use gauntlet_core::node_agent::Response;
 use std::time::Duration;
 
 /// The time after which a started program is assumed to be working: a server listens, and its peers notice it.
 const BEGUN_AFTER: Duration = Duration::from_millis(250);
 
 /// Fails if the fault ended early, which invalidates its initial proof.
-pub fn was_in_effect(node: &str, answer: &Answer) -> Result<(), Error> {
+pub fn was_in_effect(node: &str, answer: &Response) -> Result<(), Error> {
     match answer {
-        Answer::NotInEffect => Err(Error::harness(format!(
+        Response::NotInEffect => Err(Error::harness(format!(
             "the fault was over on {node} before it was healed: the node agent's lease expired, or the agent restarted"
         ))),
         _ => Ok(()),
@@ -19,9 +19,9 @@ pub fn was_in_effect(node: &str, answer: &Answer) -> Result<(), Error> {
 
 /// Fails if the killed container's replacement ran long enough to start working before it was paused, regardless of
 /// later observations.
-pub fn was_kept_down(node: &str, container: &str, answer: &Answer) -> Result<(), Error> {
+pub fn was_kept_down(node: &str, container: &str, answer: &Response) -> Result<(), Error> {
     match answer {
-        Answer::Released { ran_ms } if u128::from(*ran_ms) > BEGUN_AFTER.as_millis() => Err(Error::harness(format!(
+        Response::Released { ran_ms } if u128::from(*ran_ms) > BEGUN_AFTER.as_millis() => Err(Error::harness(format!(
             "{container} was not kept down: its replacement on {node} may have run for {ran_ms} ms before \
              it was paused, because the node was busy"
         ))),
@@ -29,7 +29,7 @@ pub fn was_kept_down(node: &str, container: &str, answer: &Answer) -> Result<(),
     }
 }
 
-pub fn unexpected(node: &str, answer: &Answer) -> Error {
+pub fn unexpected(node: &str, answer: &Response) -> Error {
     Error::harness(format!("unexpected response from the node agent on {node}: {answer:?}"))
 }
 
@@ -40,10 +40,10 @@ mod tests {
     #[test]
     fn a_container_whose_replacement_ran_too_long_was_not_kept_down() {
         for (answer, is_kept_down) in [
-            (Answer::Released { ran_ms: 0 }, true),
-            (Answer::Released { ran_ms: 250 }, true),
-            (Answer::Released { ran_ms: 251 }, false),
-            (Answer::Done, true),
+            (Response::Released { ran_ms: 0 }, true),
+            (Response::Released { ran_ms: 250 }, true),
+            (Response::Released { ran_ms: 251 }, false),
+            (Response::Done, true),
         ] {
             assert_eq!(was_kept_down("node1", "redis", &answer).is_ok(), is_kept_down, "{answer:?}");
         }
@@ -51,7 +51,7 @@ mod tests {
 
     #[test]
     fn a_fault_that_ended_early_is_an_error() {
-        assert!(was_in_effect("node1", &Answer::Released { ran_ms: 0 }).is_ok());
-        assert!(was_in_effect("node1", &Answer::NotInEffect).is_err());
+        assert!(was_in_effect("node1", &Response::Released { ran_ms: 0 }).is_ok());
+        assert!(was_in_effect("node1", &Response::NotInEffect).is_err());
     }
 }

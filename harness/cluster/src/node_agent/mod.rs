@@ -22,7 +22,7 @@ use answers::{unexpected, was_in_effect, was_kept_down};
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::node_agent::{Answer, Container, Request, Rule};
+use gauntlet_core::node_agent::{Container, Request, Response, Rule};
 use gauntlet_core::{Capability, Error};
 use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::{Api, ResourceExt};
@@ -150,7 +150,7 @@ impl NodeAgents {
         let request = Request::Network;
         let answers = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
         let sections = nodes.iter().zip(answers).map(|(node, answer)| match answer {
-            Ok(Answer::Text(text)) => format!("## {node}\n{text}\n"),
+            Ok(Response::Text(text)) => format!("## {node}\n{text}\n"),
             Ok(other) => format!("## {node}\n{}\n", unexpected(node, &other).message),
             Err(error) => format!("## {node}\n{}\n", error.message),
         });
@@ -187,7 +187,7 @@ impl Containers for NodeAgents {
         let (node, pod) = self.inner.place_of(namespace, pod).await?;
         let target = Container { pod, container: container.to_owned() };
         match self.inner.ask(&node, &Request::Look(target)).await? {
-            Answer::Processes { running, still } => Ok(running == 0 && still > 0),
+            Response::Processes { running, still } => Ok(running == 0 && still > 0),
             other => Err(unexpected(&node, &other)),
         }
     }
@@ -211,11 +211,11 @@ impl Traffic for NodeAgents {
         let request = restore(id);
         let Some(known) = active.get(id) else {
             // An earlier process may have injected it.
-            return self.inner.ask_all(&request).await.into_iter().collect::<Result<Vec<Answer>, Error>>().map(drop);
+            return self.inner.ask_all(&request).await.into_iter().collect::<Result<Vec<Response>, Error>>().map(drop);
         };
         let nodes: Vec<String> = known.sent.keys().cloned().collect();
         let asked = join_all(nodes.iter().map(|node| self.inner.ask(node, &request))).await;
-        let answers = asked.into_iter().collect::<Result<Vec<Answer>, Error>>()?;
+        let answers = asked.into_iter().collect::<Result<Vec<Response>, Error>>()?;
         active.remove(id);
         nodes.iter().zip(&answers).try_for_each(|(node, answer)| was_in_effect(node, answer))
     }
@@ -226,7 +226,7 @@ impl Traffic for NodeAgents {
         let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
         for node in known.sent.keys() {
             match self.inner.ask(node, &Request::Count { id: id.to_owned() }).await? {
-                Answer::Packets { seen, dropped } => {
+                Response::Packets { seen, dropped } => {
                     sum.seen += seen;
                     sum.dropped += dropped;
                 }
@@ -240,7 +240,7 @@ impl Traffic for NodeAgents {
         let (node, pod) = self.inner.place_of(namespace, pod).await?;
         let within_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
         match self.inner.ask(&node, &Request::Dial { pod, address: to.to_string(), within_ms }).await? {
-            Answer::Dialled(dialled) => Ok(dialled),
+            Response::Dialled(dialled) => Ok(dialled),
             other => Err(unexpected(&node, &other)),
         }
     }
@@ -259,7 +259,7 @@ impl Inner {
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
 
-    async fn ask_all(&self, request: &Request) -> Vec<Result<Answer, Error>> {
+    async fn ask_all(&self, request: &Request) -> Vec<Result<Response, Error>> {
         let nodes: Vec<String> = self.agents().into_keys().collect();
         join_all(nodes.iter().map(|node| self.ask(node, request))).await
     }
@@ -274,7 +274,7 @@ impl Inner {
         agent_pods.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()
     }
 
-    async fn ask(&self, node: &str, request: &Request) -> Result<Answer, Error> {
+    async fn ask(&self, node: &str, request: &Request) -> Result<Response, Error> {
         let doing = || format!("cannot ask the agent on {node}");
         let text = serde_json::to_string(request).with_context(doing)?;
         let mut last = Error::harness(format!("{}: none runs there", doing()));
@@ -283,7 +283,7 @@ impl Inner {
             tokio::time::sleep(PAUSE * n).await;
             let Some(pod) = self.agents().remove(node) else { break };
             match self.ask_once(&pod, &text).await {
-                Ok(Answer::Failed(why)) => return Err(Error::harness(format!("the agent on {node}: {why}"))),
+                Ok(Response::Failed(why)) => return Err(Error::harness(format!("the agent on {node}: {why}"))),
                 Ok(answer) => return Ok(answer),
                 Err(error) => last = error.doing(doing()),
             }
@@ -291,7 +291,7 @@ impl Inner {
         Err(last)
     }
 
-    async fn ask_once(&self, pod: &str, request: &str) -> Result<Answer, Error> {
+    async fn ask_once(&self, pod: &str, request: &str) -> Result<Response, Error> {
         let place = ContainerRef { namespace: &self.namespace, pod, container: manifest::CONTAINER };
         let command = [crate::images::PROGRAM, "agent", "node", "ask", request];
         let output = exec::exec(&self.access, place, &command, ANSWERS_WITHIN).await?;
@@ -313,7 +313,7 @@ impl Inner {
         let mut requests: Vec<(&String, Request)> = changed.map(|(node, rules)| (node, disturb(rules))).collect();
         requests.extend(sent.keys().filter(|node| !rules.contains_key(*node)).map(|node| (node, restore(id))));
         let answers = join_all(requests.iter().map(|(node, request)| self.ask(node, request))).await;
-        answers.into_iter().collect::<Result<Vec<Answer>, Error>>().map(drop)
+        answers.into_iter().collect::<Result<Vec<Response>, Error>>().map(drop)
     }
 
     async fn renew(self: Arc<Self>) {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use crate::catalog::{Catalog, Resource};
-use crate::server::respond::{self, Answer};
+use crate::server::respond::{self, HttpResponse};
 
-pub fn answer(version: &str, list: Value) -> Answer {
+pub fn answer(version: &str, list: Value) -> HttpResponse {
     let content_type = format!("application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList");
     respond::json_as(200, &list, &content_type)
 }

@@ -9,13 +9,13 @@ use http::header;
 use serde_json::json;
 
 use crate::server::negotiate::{negotiate, not_acceptable, wants_aggregated_discovery};
-use crate::server::respond::{self, Answer, no_such_method, no_such_resource, page_not_found};
+use crate::server::respond::{self, HttpResponse, no_such_method, no_such_resource, page_not_found};
 use crate::server::{Call, Server};
 
 /// The version of Kubernetes whose behaviour is reproduced.
 pub const GIT_VERSION: &str = "v1.36.2";
 
-pub async fn answer(server: &Server, call: &Call) -> Result<Answer> {
+pub async fn answer(server: &Server, call: &Call) -> Result<HttpResponse> {
     if !["GET", "HEAD"].contains(&call.method.as_str()) {
         return Err(no_such_method());
     }
@@ -54,7 +54,7 @@ pub async fn answer(server: &Server, call: &Call) -> Result<Answer> {
     })
 }
 
-fn resources(server: &Server, group: &str, version: &str) -> Result<Answer> {
+fn resources(server: &Server, group: &str, version: &str) -> Result<HttpResponse> {
     let catalog = &server.api.catalog;
     match legacy::resource_list(catalog, group, version) {
         Some(list) => Ok(respond::json(200, &list)),
@@ -70,7 +70,7 @@ fn version() -> serde_json::Value {
 }
 
 /// Always reports healthy: no part of the server can fail independently.
-fn health(check: &str, verbose: bool) -> Answer {
+fn health(check: &str, verbose: bool) -> HttpResponse {
     let text = match verbose {
         true => format!("[+]ping ok\n[+]log ok\n[+]etcd ok\n{check} check passed\n"),
         false => "ok".to_owned(),

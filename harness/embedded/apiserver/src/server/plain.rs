@@ -6,7 +6,7 @@ use embedded_apimachinery::Result;
 use http::Request;
 use hyper::body::Incoming;
 
-use super::respond::{Answer, no_such_method};
+use super::respond::{HttpResponse, no_such_method};
 use super::show::Show;
 use super::{Call, Server, body, read, router, write};
 use crate::catalog::Resource;
@@ -19,7 +19,7 @@ pub async fn answer(
     call: &Call,
     resource: &Arc<Resource>,
     request: Request<Incoming>,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let include = IncludeObject::parse(call.query.get("includeObject"))?;
     let show = Show { resource, form: router::form(call)?, include };
     match call.info.verb.as_str() {

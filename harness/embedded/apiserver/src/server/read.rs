@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::fields::{self, Selection};
 use super::query::ListQuery;
-use super::respond::Answer;
+use super::respond::HttpResponse;
 use super::show::{ListMeta, Show};
 use super::{Call, Server};
 use crate::catalog::Resource;
@@ -17,7 +17,7 @@ use crate::catalog::Resource;
 /// How long a read waits for a future resource version.
 const FUTURE_VERSION: Duration = Duration::from_secs(3);
 
-pub async fn get(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>) -> Result<Answer> {
+pub async fn get(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>) -> Result<HttpResponse> {
     if let Some(version) = call.query.get("resourceVersion").filter(|v| !v.is_empty()) {
         wait_for_version(server, parse_version(version)?).await?;
     }
@@ -26,7 +26,7 @@ pub async fn get(server: &Server, call: &Call, resource: &Resource, show: &Show<
     object.map(|o| show.object(200, &o)).ok_or_else(|| Status::not_found(&resource.id, name))
 }
 
-pub async fn list(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>) -> Result<Answer> {
+pub async fn list(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>) -> Result<HttpResponse> {
     let query = ListQuery::parse(&call.query, false)?;
     fields::check(resource, &query.fields)?;
     if !query.version.is_empty() && query.continue_token.is_none() {

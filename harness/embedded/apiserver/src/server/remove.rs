@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::fields::{self, Selection};
 use super::query::{self, ListQuery, invalid_options, unsupported};
-use super::respond::{self, Answer};
+use super::respond::{self, HttpResponse};
 use super::show::{ListMeta, Show};
 use super::{Call, Server, body};
 use crate::catalog::Resource;
@@ -23,7 +23,13 @@ const RETURN_OBJECT: [&str; 7] = [
     "services",
 ];
 
-pub fn delete(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>, bytes: &Bytes) -> Result<Answer> {
+pub fn delete(
+    server: &Server,
+    call: &Call,
+    resource: &Resource,
+    show: &Show<'_>,
+    bytes: &Bytes,
+) -> Result<HttpResponse> {
     let mut options = parse_options(call, bytes)?;
     let mut warnings = Vec::new();
     if resource.id == JOBS && options.propagation.is_none() {
@@ -61,7 +67,7 @@ pub fn delete_collection(
     resource: &Resource,
     show: &Show<'_>,
     bytes: &Bytes,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let query = ListQuery::parse(&call.query, false)?;
     fields::check(resource, &query.fields)?;
     let options = parse_options(call, bytes)?;

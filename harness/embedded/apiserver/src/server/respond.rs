@@ -8,7 +8,7 @@ use http_body_util::{BodyExt, Full};
 use serde_json::{Value, json};
 
 pub type Body = UnsyncBoxBody<Bytes, std::io::Error>;
-pub type Answer = Response<Body>;
+pub type HttpResponse = Response<Body>;
 
 pub const JSON: &str = "application/json";
 const TEXT: &str = "text/plain; charset=utf-8";
@@ -18,26 +18,26 @@ pub fn full(bytes: impl Into<Bytes>) -> Body {
 }
 
 /// JSON is written with a final newline, as Go's encoder does.
-pub fn json(code: u16, value: &impl serde::Serialize) -> Answer {
+pub fn json(code: u16, value: &impl serde::Serialize) -> HttpResponse {
     json_as(code, value, JSON)
 }
 
-pub fn json_as(code: u16, value: &impl serde::Serialize, content_type: &str) -> Answer {
+pub fn json_as(code: u16, value: &impl serde::Serialize, content_type: &str) -> HttpResponse {
     let mut text = serde_json::to_vec(value).unwrap_or_default();
     text.push(b'\n');
     with_type(code, full(text), content_type)
 }
 
-pub fn text(code: u16, text: impl Into<String>) -> Answer {
+pub fn text(code: u16, text: impl Into<String>) -> HttpResponse {
     with_type(code, full(text.into()), TEXT)
 }
 
 /// The response of Go's HTTP server for unhandled paths.
-pub fn page_not_found() -> Answer {
+pub fn page_not_found() -> HttpResponse {
     text(404, "404 page not found\n")
 }
 
-pub fn with_type(code: u16, body: Body, content_type: &str) -> Answer {
+pub fn with_type(code: u16, body: Body, content_type: &str) -> HttpResponse {
     let mut answer = Response::new(body);
     *answer.status_mut() = StatusCode::from_u16(code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     if let Ok(value) = HeaderValue::from_str(content_type) {
@@ -47,7 +47,7 @@ pub fn with_type(code: u16, body: Body, content_type: &str) -> Answer {
     answer
 }
 
-pub fn status(status: &Status) -> Answer {
+pub fn status(status: &Status) -> HttpResponse {
     let mut value = status.to_value();
     if status.reason.is_empty()
         && let Value::Object(fields) = &mut value
@@ -78,7 +78,7 @@ pub fn success(details: Value) -> Value {
     json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details})
 }
 
-pub fn add_warnings(answer: &mut Answer, warnings: &[String]) {
+pub fn add_warnings(answer: &mut HttpResponse, warnings: &[String]) {
     for warning in warnings {
         let escaped = warning.replace('\\', "\\\\").replace('"', "\\\"");
         if let Ok(value) = HeaderValue::from_str(&format!("299 - \"{escaped}\"")) {

@@ -10,7 +10,7 @@ use hyper::body::Incoming;
 use super::negotiate::{Form, negotiate};
 use super::query::Query;
 use super::request::RequestInfo;
-use super::respond::{self, Answer, no_such_method, no_such_resource};
+use super::respond::{self, HttpResponse, no_such_method, no_such_resource};
 use super::show::Show;
 use super::{Call, Server, body, read, remove, watch, write};
 use crate::auth::User;
@@ -21,14 +21,14 @@ use crate::tables::IncludeObject;
 use crate::{discovery, subresources};
 
 /// Handles a request. `certificate` is the user of the connection's client certificate.
-pub async fn answer(server: Arc<Server>, certificate: Option<Arc<User>>, request: Request<Incoming>) -> Answer {
+pub async fn answer(server: Arc<Server>, certificate: Option<Arc<User>>, request: Request<Incoming>) -> HttpResponse {
     match handle(&server, certificate.as_deref(), request).await {
         Ok(answer) => answer,
         Err(status) => respond::status(&status),
     }
 }
 
-async fn handle(server: &Arc<Server>, certificate: Option<&User>, request: Request<Incoming>) -> Result<Answer> {
+async fn handle(server: &Arc<Server>, certificate: Option<&User>, request: Request<Incoming>) -> Result<HttpResponse> {
     let user = authenticate(&server.api, certificate, request.headers())?;
     let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
     let call = Call {
@@ -88,7 +88,7 @@ pub fn form(call: &Call) -> Result<Form> {
     negotiate(call.header(header::ACCEPT))
 }
 
-async fn resource_verb(server: &Server, call: &Call, resource: &Arc<Resource>, sent: Incoming) -> Result<Answer> {
+async fn resource_verb(server: &Server, call: &Call, resource: &Arc<Resource>, sent: Incoming) -> Result<HttpResponse> {
     if !resource.verbs.contains(&call.info.verb.as_str()) || !is_addressed(call, resource) {
         return Err(no_such_method());
     }

@@ -6,7 +6,7 @@ use serde::ser::{SerializeMap, SerializeSeq, Serializer};
 use serde_json::{Map, Value, json};
 
 use super::negotiate::Form;
-use super::respond::{self, Answer};
+use super::respond::{self, HttpResponse};
 use crate::catalog::Resource;
 use crate::tables::{self, IncludeObject};
 use crate::versions;
@@ -40,7 +40,7 @@ impl ListMeta {
 }
 
 impl Show<'_> {
-    pub fn object(&self, code: u16, object: &Value) -> Answer {
+    pub fn object(&self, code: u16, object: &Value) -> HttpResponse {
         let object = versions::present(self.resource, object);
         match self.form {
             Form::Object => respond::json(code, &*object),
@@ -53,7 +53,7 @@ impl Show<'_> {
         }
     }
 
-    pub fn list(&self, objects: &[Object], meta: &ListMeta) -> Answer {
+    pub fn list(&self, objects: &[Object], meta: &ListMeta) -> HttpResponse {
         match self.form {
             Form::Object => respond::json(200, &List { resource: self.resource, meta: meta.to_value(), objects }),
             Form::Metadata => {

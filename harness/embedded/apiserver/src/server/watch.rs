@@ -17,7 +17,7 @@ use super::fields::{self, Selection};
 use super::negotiate::Form;
 use super::query::ListQuery;
 use super::read::bad_version;
-use super::respond::{self, Answer};
+use super::respond::{self, HttpResponse};
 use super::show::Show;
 use super::{Call, Server};
 use crate::catalog::Resource;
@@ -34,7 +34,7 @@ pub fn watch(
     resource: &Arc<Resource>,
     form: Form,
     include: IncludeObject,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let mut query = ListQuery::parse(&call.query, true)?;
     fields::check(resource, &query.fields)?;
     if !call.info.name.is_empty() {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::negotiate::{BodyFormat, body_format, media_type};
 use super::query::WriteQuery;
-use super::respond::{self, Answer};
+use super::respond::{self, HttpResponse};
 use super::show::Show;
 use super::{Call, Server, body};
 use crate::catalog::Resource;
@@ -51,7 +51,7 @@ pub async fn create(
     resource: &Resource,
     show: &Show<'_>,
     bytes: Bytes,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let query = WriteQuery::parse(&call.query, "CreateOptions")?;
     let decoded = decode_body(call, resource, &bytes, query.field_validation)?;
     let target = stored(server, resource)?;
@@ -71,7 +71,7 @@ pub async fn update(
     resource: &Resource,
     show: &Show<'_>,
     bytes: Bytes,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let query = WriteQuery::parse(&call.query, "UpdateOptions")?;
     let decoded = decode_body(call, resource, &bytes, query.field_validation)?;
     check_name(&call.info.name, &decoded.object)?;
@@ -108,7 +108,13 @@ fn check_name(expected: &str, object: &Value) -> Result<()> {
     Ok(())
 }
 
-pub async fn patch(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>, bytes: Bytes) -> Result<Answer> {
+pub async fn patch(
+    server: &Server,
+    call: &Call,
+    resource: &Resource,
+    show: &Show<'_>,
+    bytes: Bytes,
+) -> Result<HttpResponse> {
     let kind = match media_type(call.header(http::header::CONTENT_TYPE)) {
         "application/json-patch+json" => PatchKind::Json,
         "application/merge-patch+json" => PatchKind::Merge,
@@ -181,7 +187,13 @@ fn patch_object(
 }
 
 /// Server-side apply.
-async fn apply(server: &Server, call: &Call, resource: &Resource, show: &Show<'_>, bytes: Bytes) -> Result<Answer> {
+async fn apply(
+    server: &Server,
+    call: &Call,
+    resource: &Resource,
+    show: &Show<'_>,
+    bytes: Bytes,
+) -> Result<HttpResponse> {
     let query = WriteQuery::parse(&call.query, "PatchOptions")?;
     let Some(manager) = query.manager.clone() else { return Err(manager_required()) };
     let mut config =
@@ -218,7 +230,7 @@ fn manager_required() -> Status {
 }
 
 /// Writes to the `scale` subresource, which show a `Scale`.
-pub async fn write_scale(server: &Server, call: &Call, resource: &Resource, bytes: Bytes) -> Result<Answer> {
+pub async fn write_scale(server: &Server, call: &Call, resource: &Resource, bytes: Bytes) -> Result<HttpResponse> {
     let patching = call.method == http::Method::PATCH;
     let query = WriteQuery::parse(&call.query, if patching { "PatchOptions" } else { "UpdateOptions" })?;
     let schema = crate::schema::builtin("autoscaling", "v1", "Scale")

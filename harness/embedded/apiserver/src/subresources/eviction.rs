@@ -9,10 +9,10 @@ use super::{created, parse};
 use crate::schema;
 use crate::server::query::WriteQuery;
 use crate::server::remove::to_options;
-use crate::server::respond::{self, Answer};
+use crate::server::respond::{self, HttpResponse};
 use crate::server::{Call, Server};
 
-pub fn evict(server: &Server, call: &Call, bytes: &Bytes) -> Result<Answer> {
+pub fn evict(server: &Server, call: &Call, bytes: &Bytes) -> Result<HttpResponse> {
     let query = WriteQuery::parse(&call.query, "CreateOptions")?;
     let eviction = read(parse(bytes)?)?;
     let name = call.info.name.as_str();

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 
 use super::container;
 use super::websocket::{self, Frames, Handshake, Outgoing};
-use crate::server::respond::{self, Answer};
+use crate::server::respond::{self, HttpResponse};
 use crate::server::{Call, Server};
 
 const V5: &str = "v5.channel.k8s.io";
@@ -29,7 +29,7 @@ const ERROR: u8 = 3;
 const RESIZE: u8 = 4;
 const CLOSE: u8 = 255;
 
-pub fn exec(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<Answer> {
+pub fn exec(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<HttpResponse> {
     let (pod, options) = match prepare(server, call)? {
         Ok(prepared) => prepared,
         Err(refusal) => return Ok(refusal),
@@ -53,7 +53,7 @@ pub fn exec(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Re
 
 /// Attaches a client to a running container, as `kubectl run -i` and `kubectl debug -i` do. If the container has
 /// exited, the client gets an error after the upgrade, and kubectl shows the container's log instead.
-pub fn attach(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<Answer> {
+pub fn attach(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<HttpResponse> {
     let (pod, options) = match prepare(server, call)? {
         Ok(prepared) => prepared,
         Err(refusal) => return Ok(refusal),
@@ -76,7 +76,7 @@ pub fn attach(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> 
 }
 
 /// Checks the request before the connection is upgraded. The inner error is a response that is not a `Status`.
-fn prepare(server: &Server, call: &Call) -> Result<std::result::Result<(Object, ExecOptions), Answer>> {
+fn prepare(server: &Server, call: &Call) -> Result<std::result::Result<(Object, ExecOptions), HttpResponse>> {
     let name = call.info.name.as_str();
     let pod = server.api.find(&PODS, &call.info.namespace, name).ok_or_else(|| Status::not_found(&PODS, name))?;
     let options = ExecOptions {

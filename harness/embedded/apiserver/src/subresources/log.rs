@@ -9,12 +9,12 @@ use hyper::body::Frame;
 use serde_json::{Value, json};
 
 use super::container;
-use crate::server::respond::{self, Answer, Body};
+use crate::server::respond::{self, Body, HttpResponse};
 use crate::server::{Call, Server};
 
 const TEXT: &str = "text/plain";
 
-pub async fn logs(server: &Server, call: &Call) -> Result<Answer> {
+pub async fn logs(server: &Server, call: &Call) -> Result<HttpResponse> {
     let name = call.info.name.as_str();
     let pod = server.api.find(&PODS, &call.info.namespace, name).ok_or_else(|| Status::not_found(&PODS, name))?;
     let options = options(call, &pod)?;

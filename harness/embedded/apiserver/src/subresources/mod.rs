@@ -23,7 +23,7 @@ use serde_json::{Value, json};
 
 use crate::catalog::Resource;
 use crate::registry::scale_of;
-use crate::server::respond::{self, Answer, no_such_method, no_such_resource};
+use crate::server::respond::{self, HttpResponse, no_such_method, no_such_resource};
 use crate::server::{Call, Server, body, plain};
 
 pub async fn answer(
@@ -31,7 +31,7 @@ pub async fn answer(
     call: &Call,
     resource: &Arc<Resource>,
     request: Request<Incoming>,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let Some(subresource) = resource.subresource(&call.info.subresource) else { return Err(no_such_resource()) };
     if !subresource.verbs.contains(&call.info.verb.as_str()) {
         return Err(no_such_method());
@@ -57,7 +57,7 @@ pub async fn answer(
 }
 
 /// Handles resources that store nothing: reviews and bindings.
-pub fn review(server: &Server, call: &Call, resource: &Resource, bytes: &Bytes) -> Result<Answer> {
+pub fn review(server: &Server, call: &Call, resource: &Resource, bytes: &Bytes) -> Result<HttpResponse> {
     if *resource.id.resource == *"bindings" {
         return bind(server, call, bytes);
     }
@@ -67,7 +67,7 @@ pub fn review(server: &Server, call: &Call, resource: &Resource, bytes: &Bytes) 
     Ok(respond::json(201, &answer))
 }
 
-fn show_scale(server: &Server, call: &Call, resource: &Resource) -> Result<Answer> {
+fn show_scale(server: &Server, call: &Call, resource: &Resource) -> Result<HttpResponse> {
     let name = call.info.name.as_str();
     let parent = server.api.find(&resource.id, call.object_namespace(resource), name);
     let parent = parent.ok_or_else(|| Status::not_found(&resource.id, name))?;
@@ -75,7 +75,7 @@ fn show_scale(server: &Server, call: &Call, resource: &Resource) -> Result<Answe
 }
 
 /// Assigns a pod to a node.
-fn bind(server: &Server, call: &Call, bytes: &Bytes) -> Result<Answer> {
+fn bind(server: &Server, call: &Call, bytes: &Bytes) -> Result<HttpResponse> {
     use embedded_apimachinery::{Api, resource::PODS};
     let sent = parse(bytes)?;
     let node = object::str_at(&sent, "/target/name").to_owned();

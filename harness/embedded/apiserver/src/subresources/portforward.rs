@@ -17,12 +17,12 @@ use tokio::task::JoinSet;
 use super::pump::{BACKLOG, FromPod, pump};
 use super::spdy;
 use super::websocket::{self, Frames, Handshake, Outgoing, Socket};
-use crate::server::respond::Answer;
+use crate::server::respond::HttpResponse;
 use crate::server::{Call, Server};
 
 const PROTOCOLS: [&str; 2] = ["v4.channel.k8s.io", spdy::PROTOCOL];
 
-pub fn forward(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<Answer> {
+pub fn forward(server: &Arc<Server>, call: &Call, request: Request<Incoming>) -> Result<HttpResponse> {
     let name = call.info.name.as_str();
     let pod = server.api.find(&PODS, &call.info.namespace, name).ok_or_else(|| Status::not_found(&PODS, name))?;
     if object::str_at(&pod, "/spec/nodeName").is_empty() {

@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::Value;
 
 use crate::catalog::Resource;
-use crate::server::respond::Answer;
+use crate::server::respond::HttpResponse;
 use crate::server::{Call, Server};
 
 const DEFAULT_PORT: u16 = 80;
@@ -32,7 +32,7 @@ pub async fn forward(
     call: &Call,
     resource: &Resource,
     request: Request<Incoming>,
-) -> Result<Answer> {
+) -> Result<HttpResponse> {
     let (name, port) = split_name(&call.info.name)?;
     let namespace = call.info.namespace.as_str();
     let (pod, port) = match &*resource.id.resource {

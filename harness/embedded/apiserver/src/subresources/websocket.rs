@@ -13,7 +13,7 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, frame::coding::CloseCode};
 
-use crate::server::respond::{self, Answer};
+use crate::server::respond::{self, HttpResponse};
 
 pub type Socket = WebSocketStream<TokioIo<Upgraded>>;
 pub type Outgoing = SplitSink<Socket, Message>;
@@ -24,7 +24,7 @@ const CLOSE: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// The handshake and its 101 response. The socket is available once the response is sent.
 pub struct Handshake {
-    pub answer: Answer,
+    pub answer: HttpResponse,
     /// The negotiated subprotocol.
     pub protocol: &'static str,
     upgrade: OnUpgrade,
@@ -70,7 +70,7 @@ impl Handshake {
     }
 
     /// Splits off the part that waits for the connection.
-    pub fn into_parts(self) -> (Answer, impl Future<Output = Option<Socket>> + Send) {
+    pub fn into_parts(self) -> (HttpResponse, impl Future<Output = Option<Socket>> + Send) {
         let upgrade = self.upgrade;
         let socket = async move {
             let upgraded = upgrade.await.ok()?;

@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 use tokio::sync::oneshot;
 
-use super::launcher::{Answer, Descriptors, Launcher, Request};
+use super::launcher::{Descriptors, Launcher, Reply, Request};
 use crate::runtime::config::ContainerConfig;
 use crate::runtime::runc::{handle_of, reap};
 use crate::runtime::spec;
@@ -110,10 +110,10 @@ async fn start(target: ExecTarget, request: Request, stdio: [OwnedFd; 3]) -> io:
     let mut text = Vec::new();
     pipe::Receiver::from_owned_fd(answer)?.read_to_end(&mut text).await?;
     let (mut process, mut failed) = (None, None);
-    for line in serde_json::Deserializer::from_slice(&text).into_iter::<Answer>() {
+    for line in serde_json::Deserializer::from_slice(&text).into_iter::<Reply>() {
         match line? {
-            Answer::Started(pid) => process = Some(Process::of(pid)?),
-            Answer::Failed(errno) => failed = Some(io::Error::from_raw_os_error(errno)),
+            Reply::Started(pid) => process = Some(Process::of(pid)?),
+            Reply::Failed(errno) => failed = Some(io::Error::from_raw_os_error(errno)),
         }
     }
     match (process, failed) {

@@ -66,7 +66,7 @@ pub struct Descriptors<'a> {
 
 /// A line of the answer.
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Answer {
+pub enum Reply {
     /// The id of the command's process, as the server sees it.
     Started(i32),
     /// The system's error number.
@@ -184,13 +184,13 @@ fn attend(descriptors: Vec<OwnedFd>) {
             let mut answer = File::from(answer);
             let error = match enter(File::from(request), descriptors) {
                 Ok((request, stdio)) => match fork_single() {
-                    Ok(ForkResult::Parent { child }) => return respond(&mut answer, &Answer::Started(child.as_raw())),
+                    Ok(ForkResult::Parent { child }) => return respond(&mut answer, &Reply::Started(child.as_raw())),
                     Ok(ForkResult::Child) => become_command(&request, stdio),
                     Err(errno) => errno.into(),
                 },
                 Err(error) => error,
             };
-            respond(&mut answer, &Answer::Failed(error.raw_os_error().unwrap_or(nix::libc::EIO)));
+            respond(&mut answer, &Reply::Failed(error.raw_os_error().unwrap_or(nix::libc::EIO)));
         }
         Ok(ForkResult::Parent { child }) => drop(waitpid(child, None)),
         Err(_) => {}
@@ -198,7 +198,7 @@ fn attend(descriptors: Vec<OwnedFd>) {
 }
 
 /// Writes one response line; pipe writes this short are atomic.
-fn respond(answer: &mut File, line: &Answer) {
+fn respond(answer: &mut File, line: &Reply) {
     if let Ok(mut text) = serde_json::to_vec(line) {
         text.push(b'\n');
         // The reader may be gone.
