@@ -18,7 +18,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::Mutex;
 
 /// The recordings mostly wait; more of them at once than there are cores.
-const AT_ONCE: usize = 10;
+const AT_ONCE: usize = 6;
 const NODES: u8 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -64,10 +64,10 @@ fn stage() -> Result<(Arc<Stage>, Vec<Trial>), Failed> {
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(&folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
-    // Those that change nodes wait for each other on a cluster of their own, so they begin first.
+    // Those that must be alone come last.
     let mut ordered =
         files.into_iter().map(|file| Ok((replay::is_exclusive(&file)?, file))).collect::<Result<Vec<_>, Failed>>()?;
-    ordered.sort_by_key(|(exclusive, file)| (!exclusive, file.clone()));
+    ordered.sort();
     let names: Vec<String> = ordered.iter().map(|(_, file)| stem(file)).collect();
     let stage = Arc::new(Stage {
         runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
