@@ -29,7 +29,7 @@ use scenarios::replacement::overlay_before;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio_util::sync::CancellationToken;
 
 /// The fixed date of all tests, so that a contract's accepted failures do not expire.
@@ -77,16 +77,20 @@ fn main() -> std::process::ExitCode {
         processors: Semaphore::new(clusters_at_once(true).min(threads)),
         threads: Semaphore::new(threads),
         further: further.min(threads.saturating_sub(1)),
+        started: watch::Sender::new(0),
     });
-    let of_parts = parts::ALL.iter().map(|part| part_trial(part, capacity.clone()).with_ignored_flag(!part.is_short()));
+    let mut selected = 0;
+    let of_parts = parts::ALL.iter().map(|part| {
+        let trial =
+            part_trial(part, selected, capacity.clone()).with_ignored_flag(!part.is_short() || unable.is_some());
+        selected += usize::from(!arguments.is_filtered_out(&trial) && !arguments.is_ignored(&trial));
+        trial
+    });
     let of_scenarios = trials().into_iter().map(|trial| {
         let ignored = !runs_by_default(trial.name(), is_filtered);
-        trial.with_ignored_flag(ignored)
+        trial.with_ignored_flag(ignored || unable.is_some())
     });
-    let runs = of_parts.chain(of_scenarios).map(|trial| {
-        let ignored = trial.has_ignored_flag() || unable.is_some();
-        trial.with_ignored_flag(ignored)
-    });
+    let runs = of_parts.chain(of_scenarios);
     let complete = Trial::test("every_scenario_and_every_system_is_in_a_part", parts_are_complete);
     libtest_mimic::run(&arguments, runs.chain([complete]).collect()).exit_code()
 }
@@ -143,21 +147,30 @@ struct Capacity {
     threads: Semaphore,
     /// How many of the threads exceed the processors.
     further: usize,
+    /// How many parts have started.
+    started: watch::Sender<usize>,
 }
 
 impl Capacity {
     /// A part that needs a processor also takes the further threads: beside two other clusters on two processors, its
     /// failovers miss their deadlines.
-    async fn reserve(&self, part: &Part) -> Result<[SemaphorePermit<'_>; 2], Failed> {
+    ///
+    /// A part starts after the `earlier` parts that were selected before it. Otherwise shorter parts can overtake the
+    /// longest one, and a thread stays unused while it waits.
+    async fn reserve(&self, part: &Part, earlier: usize) -> Result<[SemaphorePermit<'_>; 2], Failed> {
+        self.started.subscribe().wait_for(|started| *started >= earlier).await?;
         let (processors, threads) = if part.needs_a_processor() { (1, 1 + self.further) } else { (0, 1) };
-        Ok([self.processors.acquire_many(processors).await?, self.threads.acquire_many(threads.try_into()?).await?])
+        let permits =
+            [self.processors.acquire_many(processors).await?, self.threads.acquire_many(threads.try_into()?).await?];
+        self.started.send_modify(|started| *started += 1);
+        Ok(permits)
     }
 }
 
 /// The test for a part, which waits until there is capacity for it.
-fn part_trial(part: &'static Part, capacity: Arc<Capacity>) -> Trial {
+fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> Trial {
     Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
-        let _reserved = futures::executor::block_on(capacity.reserve(part))?;
+        let _reserved = futures::executor::block_on(capacity.reserve(part, earlier))?;
         let overlay = systems::load(part.system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
         let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
         let case = Case { system, overlay, mutant: None };
