@@ -68,9 +68,17 @@ async fn attempt(
     }
 }
 
-/// Whether waiting can resolve all refusals. An exceeded quota can only be recognized by the API's message.
+/// Whether waiting can resolve all refusals.
 fn only_lack_room(refusals: &[Refusal]) -> bool {
-    refusals.iter().all(|refusal| refusal.message.contains("exceeded quota:"))
+    refusals.iter().all(|refusal| lacks_room(&refusal.message))
+}
+
+/// Whether the API's message says that a quota is exceeded, is not yet computed, or was changed by a concurrent request.
+/// The status codes are those of other refusals, too.
+pub fn lacks_room(message: &str) -> bool {
+    ["exceeded quota:", "status unknown for quota:", "Operation cannot be fulfilled on resourcequotas"]
+        .iter()
+        .any(|text| message.contains(text))
 }
 
 #[cfg(test)]
@@ -78,13 +86,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_exceeded_quotas_are_waited_for() {
+    fn only_quotas_that_may_get_room_are_waited_for() {
         let exceeded = "pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=5, limited: pods=5";
         let incomplete = "pods \"a\" is forbidden: failed quota: q: must specify limits.cpu for: agent";
         let refusal =
             |message: &str| Refusal { object: "Pod n/a".to_owned(), message: message.to_owned(), is_invalid: true };
         for (refusals, expected) in [
             (vec![refusal(exceeded), refusal(exceeded)], true),
+            (vec![refusal("pods \"a\" is forbidden: status unknown for quota: q, resources: pods")], true),
             (vec![refusal(incomplete)], false),
             (vec![refusal(exceeded), refusal(incomplete)], false),
         ] {
