@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The resources that are fitted, each with the number of units in a quantity of 1: amounts are millicores or bytes.
@@ -32,6 +32,17 @@ pub async fn obeyed(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>,
         fit(pod, &items);
     }
     Ok(pods)
+}
+
+/// As [`obeyed`], for a container that Gauntlet adds to a pod of the system under test. Bounds of type `Pod` are applied
+/// as if it were the only container.
+///
+/// # Errors
+/// The LimitRanges cannot be listed.
+pub async fn obeyed_by_container(access: &Access, namespace: &str, container: Value) -> Result<Value, Error> {
+    let pod = json!({"metadata": {"namespace": namespace}, "spec": {"containers": [container]}});
+    let mut pod = obeyed(access, vec![pod]).await?.pop().unwrap_or_default();
+    Ok(pod.pointer_mut("/spec/containers/0").map(Value::take).unwrap_or_default())
 }
 
 /// What all LimitRanges of a namespace demand of one resource of one container.
@@ -76,7 +87,7 @@ impl Bounds {
     fn nearest(&self, request: Option<u128>, limit: Option<u128>) -> (Option<u128>, Option<u128>) {
         let least = request.unwrap_or(0).max(self.min);
         let by_ratio = self.ratio.map(|ratio| least * (ratio / 1000)).filter(|limit| *limit > 0);
-        let Some(limit) = limit.or(self.default_limit).or(self.max).or(by_ratio) else {
+        let Some(limit) = limit.or(by_ratio).or(self.default_limit).or(self.max) else {
             return ((least > 0).then_some(least), None);
         };
         let limit = limit.max(self.min).min(self.max.unwrap_or(u128::MAX));
@@ -118,7 +129,6 @@ fn written(resource: &str, amount: u128) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     /// The resources of the last of `containers` equal containers. Items without a type are of type `Container`.
     fn fitted(own: &Value, containers: usize, items: &Value) -> Value {
@@ -187,6 +197,7 @@ mod tests {
             (json!([{"default": {"cpu": "50m"}}]), resources("cpu", "50m", "50m")),
             (json!([{"type": "Pod", "max": {"cpu": "2"}}]), resources("cpu", "100m", "2000m")),
             (json!([{"maxLimitRequestRatio": {"cpu": "4"}}]), resources("cpu", "100m", "400m")),
+            (json!([{"max": {"cpu": "16"}, "maxLimitRequestRatio": {"cpu": "2"}}]), resources("cpu", "100m", "200m")),
             (
                 json!([{"max": {"ephemeral-storage": "1Gi"}}]),
                 json!({"requests": {"cpu": "100m", "ephemeral-storage": "0"}, "limits": {"ephemeral-storage": "1024Mi"}}),

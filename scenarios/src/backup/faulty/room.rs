@@ -13,8 +13,8 @@ use gauntlet_chaos::{Disturbance, Fault};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::MOUNT;
 use gauntlet_cluster::exec::{self, ContainerRef};
-use gauntlet_cluster::jobs;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{jobs, limit_range};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Observed, Proof, Unproven};
 use gauntlet_engine::ScenarioContext;
@@ -48,9 +48,15 @@ const PLACE: &str = "place";
 /// The template mounts no such claim.
 pub async fn job(ctx: &ScenarioContext, target: Target<'_>, name: &str, room: VolumeSize) -> Result<Value, Error> {
     let job = checks::at_most_one_retry(take::job(ctx, target, name).await?);
-    with_room(job, &target.backup.claim, ctx.cluster().agent_image(), room).ok_or_else(|| {
+    let mut job = with_room(job, &target.backup.claim, ctx.cluster().agent_image(), room).ok_or_else(|| {
         Error::harness(format!("the pods of {} mount no claim {}", target.workload.name.value, target.backup.claim))
-    })
+    })?;
+    // Gauntlet's two containers come first.
+    for index in 0..2 {
+        let container = &mut job["spec"]["template"]["spec"]["initContainers"][index];
+        *container = limit_range::obeyed_by_container(ctx.access(), target.namespace(), container.take()).await?;
+    }
+    Ok(job)
 }
 
 fn with_room(mut job: Value, claim: &str, image: &str, room: VolumeSize) -> Option<Value> {
