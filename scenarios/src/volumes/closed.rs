@@ -6,7 +6,7 @@
 use super::own;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
-use gauntlet_cluster::limit_range;
+use gauntlet_cluster::{limit_range, own_pods};
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
@@ -56,6 +56,8 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     let policy = policy.to_owned();
     match (owner, stranger, engine) {
         (Some(message), ..) => check.unknown(Finding::not_observed(NotObserved::OwnerRefused { message })),
+        // Another pod has used up the quota since the owner was admitted, so the policy may not have been asked.
+        (None, Some(why), _) if own_pods::lacks_room(&why) => check.unknown(Finding::message(why)),
         (None, Some(why), _) => check.held(Finding::message(why)),
         (None, None, Engine::Absent) => check.not_judged(Finding::not_observed(NotObserved::NoPolicyEngine { policy })),
         (None, None, Engine::Works | Engine::WithoutPolicy) => {
@@ -132,6 +134,7 @@ mod tests {
             (taken, refused, Engine::Works, Outcome::Held),
             (taken, refused, Engine::Absent, Outcome::Held),
             (refused, refused, Engine::Works, Outcome::Unknown),
+            (taken, Some("pods \"a\" is forbidden: exceeded quota: q"), Engine::Works, Outcome::Unknown),
             (taken, taken, Engine::Works, Outcome::Broken),
             (taken, taken, Engine::WithoutPolicy, Outcome::Broken),
             (taken, taken, Engine::Absent, Outcome::NotJudged),
