@@ -5,6 +5,7 @@ kind: Kustomization
 metadata:
   name: any-file-is-a-snapshot
   annotations:
+    gauntlet.test/breaks: redis.backup
     gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production

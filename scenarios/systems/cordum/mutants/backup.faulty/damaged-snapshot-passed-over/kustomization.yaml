@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: damaged-snapshot-passed-over
   annotations:
+    gauntlet.test/breaks: redis.backup
     gauntlet.test/check: backup.faulty/truncated-backup-refused
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: given-up-and-done
   annotations:
+    gauntlet.test/breaks: nats.backup
     gauntlet.test/check: backup.faulty/truncated-backup-refused
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: silence-is-an-empty-stream
   annotations:
+    gauntlet.test/breaks: nats.backup
     gauntlet.test/check: backup.faulty/complete-backup-restores
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: unreachable-shard-passed-over
   annotations:
+    gauntlet.test/breaks: redis.backup
     gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: written-under-its-name
   annotations:
+    gauntlet.test/breaks: nats.backup
     gauntlet.test/check: backup.faulty/incomplete-backup-reported
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: liveness-asks-the-wrong-port
   annotations:
+    gauntlet.test/breaks: kubernetes.stays-ready
     gauntlet.test/check: deployment.ready/stays-ready
 resources:
   - ../../../deploy/k8s/production

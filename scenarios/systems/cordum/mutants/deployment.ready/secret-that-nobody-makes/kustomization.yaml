@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: secret-that-nobody-makes
   annotations:
+    gauntlet.test/breaks: inventory
     gauntlet.test/check: deployment.ready/workload-starts
 resources:
   - ../../../deploy/k8s/production

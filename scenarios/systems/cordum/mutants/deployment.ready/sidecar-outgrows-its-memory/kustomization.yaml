@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: sidecar-outgrows-its-memory
   annotations:
+    gauntlet.test/breaks: kubernetes.has-memory
     gauntlet.test/check: deployment.ready/enough-memory
 resources:
   - ../../../deploy/k8s/production

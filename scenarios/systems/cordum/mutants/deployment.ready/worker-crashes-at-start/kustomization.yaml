@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: worker-crashes-at-start
   annotations:
+    gauntlet.test/breaks: kubernetes.starts
     gauntlet.test/check: deployment.ready/workload-starts
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-cannot-leave
   annotations:
+    gauntlet.test/breaks: kubernetes.drains
     gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-leaves-at-once
   annotations:
+    gauntlet.test/breaks: kubernetes.keeps-serving
     gauntlet.test/check: drain.nodes/always-a-pod
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: nobody-replaces-the-pod
   annotations:
+    gauntlet.test/breaks: kubernetes.drains
     gauntlet.test/check: drain.nodes/steady-state
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   annotations:
+    gauntlet.test/breaks: redis.quorum
     gauntlet.test/check: drain.quorum/requests-not-cut
 resources:
   - ../../../deploy/k8s/production

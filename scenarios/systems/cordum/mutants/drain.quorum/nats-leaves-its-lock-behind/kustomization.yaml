@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: nats-leaves-its-lock-behind
   annotations:
+    gauntlet.test/breaks: nats.quorum
     gauntlet.test/check: drain.quorum/evicted-pods-return
 resources:
   - ../../../deploy/k8s/production

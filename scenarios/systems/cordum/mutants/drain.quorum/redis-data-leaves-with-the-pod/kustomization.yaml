@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: redis-data-leaves-with-the-pod
   annotations:
+    gauntlet.test/breaks: redis.quorum
     gauntlet.test/check: drain.quorum/steady-state
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: liveness-asks-for-quorum
   annotations:
+    gauntlet.test/breaks: nats.consensus
     gauntlet.test/check: nats.partition/survivors-keep-running
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: services-know-one-server
   annotations:
+    gauntlet.test/breaks: nats.consensus
     gauntlet.test/check: nats.peer-loss/served-again
 resources:
   - ../../../deploy/k8s/production

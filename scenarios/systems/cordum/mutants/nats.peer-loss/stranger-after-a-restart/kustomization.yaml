@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: stranger-after-a-restart
   annotations:
+    gauntlet.test/breaks: nats.consensus
     gauntlet.test/check: nats.peer-loss/replicas-current
 resources:
   - ../../../deploy/k8s/production

@@ -5,6 +5,7 @@ kind: Kustomization
 metadata:
   name: consumers-start-afresh
   annotations:
+    gauntlet.test/breaks: nats.durability
     gauntlet.test/check: nats.quorum-loss/consumer-resumes
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: servers-wait-before-they-start
   annotations:
+    gauntlet.test/breaks: nats.consensus
     gauntlet.test/check: nats.quorum-loss/served-again
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: streams-on-one-peer
   annotations:
+    gauntlet.test/breaks: nats.durability
     gauntlet.test/check: nats.quorum-loss/stream-replicas
 resources:
   - ../../../deploy/k8s/production

@@ -5,6 +5,7 @@ kind: Kustomization
 metadata:
   name: survivor-starts-afresh
   annotations:
+    gauntlet.test/breaks: nats.durability
     gauntlet.test/check: nats.quorum-loss/messages-intact
 resources:
   - ../../../deploy/k8s/production

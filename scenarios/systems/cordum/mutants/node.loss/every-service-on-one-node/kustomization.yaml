@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: every-service-on-one-node
   annotations:
+    gauntlet.test/breaks: kubernetes.keeps-serving
     gauntlet.test/check: node.loss/unavailability
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: redis-leaves-its-lock-behind
   annotations:
+    gauntlet.test/breaks: kubernetes.replaces-pods
     gauntlet.test/check: node.loss/steady-state
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: nobody-replaces-the-pod
   annotations:
+    gauntlet.test/breaks: kubernetes.replaces-pods
     gauntlet.test/check: pod.kill/steady-state
 resources:
   - ../../../deploy/k8s/production

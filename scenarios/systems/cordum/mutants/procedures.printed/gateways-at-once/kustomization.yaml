@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: gateways-at-once
   annotations:
+    gauntlet.test/breaks: kubernetes.keeps-serving
     gauntlet.test/check: procedures.printed/always-a-pod
 resources:
   - ../../../deploy/k8s/production

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: identity-lost-on-restart
   annotations:
+    gauntlet.test/breaks: redis.failover
     gauntlet.test/check: redis.failover/primary-rejoins
 resources:
   - ../../../deploy/k8s/production

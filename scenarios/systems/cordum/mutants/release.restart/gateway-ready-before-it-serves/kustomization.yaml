@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-ready-before-it-serves
   annotations:
+    gauntlet.test/breaks: kubernetes.keeps-serving
     gauntlet.test/check: release.restart/few-requests-fail
 resources:
   - ../../../deploy/k8s/production

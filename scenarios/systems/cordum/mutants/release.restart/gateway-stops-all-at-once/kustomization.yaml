@@ -4,6 +4,7 @@ kind: Kustomization
 metadata:
   name: gateway-stops-all-at-once
   annotations:
+    gauntlet.test/breaks: kubernetes.keeps-serving
     gauntlet.test/check: release.restart/always-a-pod
 resources:
   - ../../../deploy/k8s/production
