@@ -50,6 +50,10 @@ promises:
     says: Every secret of the table exists with its keys
     reference: cordum.md, 3. Secrets Management, Required Secrets
     overlays: [base, local, production]
+  - id: certificates.rotation
+    says: Services mount their certificate from cordum-client-tls, and restarting the Deployments replaces all their pods
+    reference: cordum.md, 3. Secrets Management, Certificate Rotation
+    overlays: [production]
   - id: nats.cluster
     says: Three NATS servers with JetStream form one cluster over mutual TLS
     reference: cordum.md, 4. NATS Clustering, Configuration
@@ -65,6 +69,10 @@ promises:
   - id: redis.init
     says: The init job forms the cluster once all six nodes answer
     reference: cordum.md, 5. Redis Clustering, Cluster Init Job
+    overlays: [production]
+  - id: redis.clients
+    says: Services are given the addresses of all six Redis nodes, a TLS URL and the client certificate
+    reference: cordum.md, 5. Redis Clustering, Client Connection
     overlays: [production]
   - id: redis.failover
     says: With cluster-node-timeout 5000 a replica takes over from a lost master and data stays available
@@ -1101,6 +1109,50 @@ objects:
     has: {data: {nats.conf: '*sync_interval: "1s"*'}}
     promise: nats.durability
     overlays: [production]
+  - kind: StatefulSet
+    name: cordum-nats
+    namespace: cordum
+    exactly: {spec: {volumeClaimTemplates: [{spec: {accessModes: [ReadWriteOnce]}}]}}
+    promise: nats.durability
+    overlays: [production]
+  # The dashboard is no client of Redis: its egress row has the gateway alone.
+  - kind: Deployment
+    name: cordum-context-engine
+    namespace: cordum
+    has: &redis-connection
+      spec:
+        template:
+          spec:
+            containers:
+              - env:
+                  - name: REDIS_CLUSTER_ADDRESSES
+                    value: cordum-redis-0.cordum-redis.cordum.svc:6379,cordum-redis-1.cordum-redis.cordum.svc:6379,cordum-redis-2.cordum-redis.cordum.svc:6379,cordum-redis-3.cordum-redis.cordum.svc:6379,cordum-redis-4.cordum-redis.cordum.svc:6379,cordum-redis-5.cordum-redis.cordum.svc:6379
+                  - {name: REDIS_URL, value: "rediss://redis:6379"}
+                  - {name: REDIS_TLS_CA, value: /etc/cordum/tls/client/ca.crt}
+                  - {name: REDIS_TLS_CERT, value: /etc/cordum/tls/client/tls.crt}
+                  - {name: REDIS_TLS_KEY, value: /etc/cordum/tls/client/tls.key}
+    promise: redis.clients
+    overlays: [production]
+  - {kind: Deployment, name: cordum-safety-kernel, namespace: cordum, has: *redis-connection, promise: redis.clients, overlays: [production]}
+  - {kind: Deployment, name: cordum-scheduler, namespace: cordum, has: *redis-connection, promise: redis.clients, overlays: [production]}
+  - {kind: Deployment, name: cordum-api-gateway, namespace: cordum, has: *redis-connection, promise: redis.clients, overlays: [production]}
+  - {kind: Deployment, name: cordum-workflow-engine, namespace: cordum, has: *redis-connection, promise: redis.clients, overlays: [production]}
+  - kind: Deployment
+    name: cordum-context-engine
+    namespace: cordum
+    has: &client-certificate
+      spec:
+        template:
+          spec:
+            containers: [{volumeMounts: [{name: client-tls, mountPath: /etc/cordum/tls/client}]}]
+            volumes: [{name: client-tls, secret: {secretName: cordum-client-tls}}]
+    promise: certificates.rotation
+    overlays: [production]
+  - {kind: Deployment, name: cordum-safety-kernel, namespace: cordum, has: *client-certificate, promise: certificates.rotation, overlays: [production]}
+  - {kind: Deployment, name: cordum-scheduler, namespace: cordum, has: *client-certificate, promise: certificates.rotation, overlays: [production]}
+  - {kind: Deployment, name: cordum-api-gateway, namespace: cordum, has: *client-certificate, promise: certificates.rotation, overlays: [production]}
+  - {kind: Deployment, name: cordum-workflow-engine, namespace: cordum, has: *client-certificate, promise: certificates.rotation, overlays: [production]}
+  - {kind: Deployment, name: cordum-dashboard, namespace: cordum, has: *client-certificate, promise: certificates.rotation, overlays: [production]}
   - kind: Deployment
     name: cordum-context-engine
     namespace: cordum
@@ -1252,6 +1304,20 @@ procedures:
     expect: {job-succeeded: cordum-redis-cluster-init}
     within: 2m
     promise: redis.init
+    overlays: [production]
+  # Only the last step: the guide prints no complete command to replace the Secret. It restarts no store (finding 48).
+  - says: Certificate Rotation
+    commands: [kubectl rollout restart deployment -n cordum]
+    expect:
+      rolled-out:
+        - cordum-api-gateway
+        - cordum-scheduler
+        - cordum-safety-kernel
+        - cordum-workflow-engine
+        - cordum-context-engine
+        - cordum-dashboard
+    within: 3m
+    promise: certificates.rotation
     overlays: [production]
   - says: Force config reload
     commands: [kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default]
