@@ -2,7 +2,6 @@
 
 use crate::registry;
 use crate::systems;
-use gauntlet_core::contract::accepted::AcceptedFailure;
 use gauntlet_core::contract::model::Promise;
 use gauntlet_core::{Contract, expectation, names};
 use gauntlet_systems::Mutant;
@@ -19,13 +18,12 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     names.iter().map(read).collect()
 }
 
-/// Whether no mutant could fail on a promise.
+/// Whether no mutant could fail on a promise: another system judges it, or all of its failures are accepted.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut accepted = contract.accepted.iter().filter(|it| it.overlays.is_empty());
-    // A symptom that never appears cannot disappear either.
-    let is_whole = |it: &AcceptedFailure| it.check.as_ref().is_none_or(|check| check.ends_with(names::SYMPTOM_SHOWS));
-    promise.judged_in.is_some() || accepted.any(|it| it.promise.value == id && it.subject.is_none() && is_whole(it))
+    promise.judged_in.is_some()
+        || accepted.any(|it| it.promise.value == id && it.subject.is_none() && it.check.is_none())
 }
 
 #[test]

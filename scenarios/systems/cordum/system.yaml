@@ -904,12 +904,15 @@ accepted:
     reason: the gateway's image has no redis-cli, and Redis serves neither without TLS nor without a password (finding 20)
   - promise: troubleshooting.api-key
     check: troubleshooting.symptoms/symptom-shows
+    subject: CrashLoopBackOff on gateway
     reason: a container whose Secret lacks the key is never created, so it cannot crash (finding 37)
   - promise: troubleshooting.init-address
     check: troubleshooting.symptoms/symptom-shows
+    subject: ERR Invalid node address
     reason: the job waits for an answer of every node first, which a name without an address never gives (finding 38)
   - promise: troubleshooting.init-partial
     check: troubleshooting.symptoms/symptom-shows
+    subject: ERR Nodes don't agree about configuration
     reason: redis-cli refuses nodes that know each other before it compares their configurations (finding 43)
 
 autoscalers:
@@ -1327,6 +1330,7 @@ procedures:
     overlays: [production]
 
 # Symptoms from both tables. The slowest come first, since three are reproduced at a time; together their pods fit in the quota.
+# Where the guide names a symptom that never appears, a second row has the real one, so that its fix is judged too.
 troubleshooting:
   - symptom: CrashLoopBackOff on gateway
     cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
@@ -1391,6 +1395,12 @@ troubleshooting:
     seen: {route-silent: cordum}
     promise: troubleshooting.gateway
     overlays: [local, production]
+  # The real symptom (finding 37).
+  - symptom: CreateContainerConfigError on gateway
+    cause: {kind: Secret, name: cordum-api-key, namespace: cordum, data: {API_KEY: null}, restarts: cordum-api-gateway}
+    seen: {status: CreateContainerConfigError}
+    promise: troubleshooting.api-key
+    overlays: [base, local, production]
   - symptom: Job stuck in Pending
     cause:
       kind: Job
@@ -1399,6 +1409,22 @@ troubleshooting:
       spec: {template: {spec: {volumes: [{name: tls, secret: {secretName: no-such-secret}}]}}}
     seen: unfinished
     promise: troubleshooting.init-secret
+    overlays: [production]
+  # The real symptom (finding 38). The job looks below a Service that does not exist: if the real one were changed, cached DNS
+  # answers could let the job succeed.
+  - symptom: Could not connect to Redis by name
+    cause:
+      kind: Job
+      name: cordum-redis-cluster-init
+      namespace: cordum
+      spec:
+        template:
+          spec:
+            containers:
+              - name: init
+                command: [sh, -c, "sed 's/[.]cordum-redis[.]/.no-such-service./' /etc/redis/conf/init.sh | sh"]
+    seen: {log: {workload: cordum-redis-cluster-init, has: Could not connect to Redis}}
+    promise: troubleshooting.init-address
     overlays: [production]
   - symptom: Redis cluster init job stuck
     cause:
@@ -1432,13 +1458,13 @@ troubleshooting:
     promise: troubleshooting.init-address
     overlays: [production]
   # The state after an interrupted init: nodes that know each other, and an unassigned slot. The pod reassigns the slot when it
-  # is deleted, since the guide's fix does not (finding 43).
-  - symptom: ERR Nodes don't agree about configuration
+  # is deleted, since the guide's fix does not. The symptom is the real one (finding 43).
+  - symptom: Node is not empty
     cause:
       kind: Job
       name: cordum-redis-cluster-init
       namespace: cordum
-      spec:
+      spec: &interrupted-init
         template:
           spec:
             initContainers:
@@ -1458,7 +1484,7 @@ troubleshooting:
                 volumeMounts: &redis-client
                   - {name: conf, mountPath: /etc/redis/conf}
                   - {name: tls, mountPath: /etc/redis/tls}
-      creates:
+      creates: &slot-fix
         - apiVersion: v1
           kind: Pod
           metadata: {name: cordum-redis-fix, namespace: cordum, labels: {app: redis-restore}}
@@ -1478,6 +1504,11 @@ troubleshooting:
             volumes:
               - {name: conf, configMap: {name: cordum-redis-config}}
               - {name: tls, secret: {secretName: cordum-client-tls}}
+    seen: {log: {workload: cordum-redis-cluster-init, has: is not empty}}
+    promise: troubleshooting.init-partial
+    overlays: [production]
+  - symptom: ERR Nodes don't agree about configuration
+    cause: {kind: Job, name: cordum-redis-cluster-init, namespace: cordum, spec: *interrupted-init, creates: *slot-fix}
     seen: {log: {workload: cordum-redis-cluster-init, has: "Nodes don't agree about configuration"}}
     promise: troubleshooting.init-partial
     overlays: [production]
