@@ -11,7 +11,7 @@ macro_rules! names {
 }
 
 names! {
-    /// All checks that are listed here.
+    /// All checks that have a title in reports.
     CHECKS:
     ACKNOWLEDGED_WRITES = "acknowledged-writes",
     ALERT_FIRES = "alert-fires",
@@ -122,6 +122,29 @@ names! {
     WEBSOCKET_STAYS = "websocket-stays",
     WORKLOAD_STARTS = "workload-starts",
     WRITES_NEED_QUORUM = "writes-need-quorum",
+}
+
+names! {
+    /// The checks that compare manifests with a contract. Reports show their names.
+    CONFORMANCE_CHECKS:
+    ALERT = "alert",
+    APPEND_ONLY_FILE = "append-only-file",
+    AUTOSCALER = "autoscaler",
+    DEFAULT_LIMITS = "default-limits",
+    DISRUPTION_BUDGET = "disruption-budget",
+    FIELDS = "fields",
+    INGRESS = "ingress",
+    NODE_TIMEOUT = "node-timeout",
+    NODES = "nodes",
+    QUOTA = "quota",
+    REPLICAS = "replicas",
+    SCRAPED = "scraped",
+    SECRET = "secret",
+    SECRET_VALUES = "secret-values",
+    SECURITY = "security",
+    SYNC_INTERVAL = "sync-interval",
+    VOLUMES = "volumes",
+    WORKLOAD = "workload",
 }
 
 names! {

@@ -25,6 +25,9 @@ promises:
     says: One server of each kind can be disrupted at a time
     reference: README.md, Maintenance
     overlays: [production]
+  - id: size
+    says: Everything fits on three nodes with 1 CPU, 2Gi of memory and a disk of 10G each
+    reference: README.md, Size
   - id: archive
     says: A single server is backed up every night and archives its log, so that it can be recovered to any moment
     reference: README.md, Archive
@@ -99,6 +102,8 @@ budgets:
     allows: {maxUnavailable: 1}
     promise: maintenance
     overlays: [production]
+
+nodes: {count: 3, cpu: "1", memory: 2Gi, storage: 10G, promise: size}
 
 stores:
   - name: postgres

@@ -6,13 +6,14 @@ use crate::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use crate::duration::HumanDuration;
 use crate::finding::PropertyValue;
 use crate::manifests::{Manifest, list};
+use crate::names;
 use crate::pattern;
 use serde_json::Value;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let ingresses = context.deployment.ingresses().filter_map(|ingress| {
         context.result(
-            "ingress",
+            names::INGRESS,
             Subject::object(&ingress.name.value),
             ingress.promise.as_ref(),
             of_ingress(context, ingress),
@@ -22,11 +23,11 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let promise = monitoring.promise.as_ref();
         let targets = monitoring.targets.iter();
         let targets = targets.filter_map(move |it| {
-            context.result("scraped", Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
+            context.result(names::SCRAPED, Subject::entry(it.name.as_str()), promise, of_target(context, it)?)
         });
         let alerts = monitoring.alerts.iter();
         targets.chain(alerts.filter_map(move |it| {
-            context.result("alert", Subject::entry(it.name.as_str()), promise, of_alert(context, it))
+            context.result(names::ALERT, Subject::entry(it.name.as_str()), promise, of_alert(context, it))
         }))
     });
     ingresses.chain(monitoring).collect()

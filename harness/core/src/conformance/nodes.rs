@@ -7,14 +7,15 @@ use crate::contract::policy::Nodes;
 use crate::finding::PropertyValue;
 use crate::manifests::list;
 use crate::manifests::workload::Workload;
+use crate::names;
 use serde_json::Value;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let Some(promised) = context.deployment.nodes() else { return vec![] };
     let result =
         |name, compared| context.result(name, Subject::workload("all workloads"), Some(&promised.promise), compared);
-    let pods = result("nodes", pods_fit(context, promised));
-    pods.into_iter().chain(result("volumes", claims_fit(context, promised))).collect()
+    let pods = result(names::NODES, pods_fit(context, promised));
+    pods.into_iter().chain(result(names::VOLUMES, claims_fit(context, promised))).collect()
 }
 
 fn amount(text: &str) -> f64 {

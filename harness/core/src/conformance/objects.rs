@@ -5,6 +5,7 @@ use crate::check::{CheckResult, Subject};
 use crate::contract::object::ObjectFields;
 use crate::finding::PropertyValue;
 use crate::manifests::Manifest;
+use crate::names;
 use crate::pattern;
 use serde_json::Value;
 
@@ -12,7 +13,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let results = context.deployment.objects().filter_map(|promised| {
         let name = promised.name.as_ref().map_or(String::new(), |name| format!(" {name}"));
         let subject = Subject::object(format!("{}{name}", promised.kind.value));
-        context.result("fields", subject, Some(&promised.promise), of_objects(context, promised))
+        context.result(names::FIELDS, subject, Some(&promised.promise), of_objects(context, promised))
     });
     results.collect()
 }

@@ -8,11 +8,10 @@ use crate::contract::prerequisites::SecretValue;
 use crate::finding::PropertyValue;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
+use crate::names;
 use crate::redact::plain;
 use serde_json::Value;
 use std::collections::BTreeSet;
-
-const CHECK: &str = "secret-values";
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let promise = context.deployment.contract.prerequisites.promise.as_ref();
@@ -25,7 +24,9 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let maps = context.manifests.of_kind("ConfigMap");
     let maps = maps.map(|map| (Subject::object(format!("ConfigMap {}", map.name())), of_entries(map, &is_key)));
     let compared = pods.chain(maps).filter(|(_, comparison)| !comparison.properties.is_empty());
-    compared.filter_map(|(subject, comparison)| context.result(CHECK, subject, promise, comparison)).collect()
+    compared
+        .filter_map(|(subject, comparison)| context.result(names::SECRET_VALUES, subject, promise, comparison))
+        .collect()
 }
 
 /// Keys of the contract's Secrets, except those with literal, non-secret values.

@@ -5,6 +5,7 @@ use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::finding::PropertyValue;
 use crate::manifests::list;
+use crate::names;
 use crate::proposal::pods;
 use serde_json::Value;
 
@@ -12,19 +13,19 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let budgets = deployment.budgets().filter_map(|budget| {
         let subject = Subject::object(&budget.name.value);
-        context.result("disruption-budget", subject, Some(&budget.promise), of_budget(context, budget))
+        context.result(names::DISRUPTION_BUDGET, subject, Some(&budget.promise), of_budget(context, budget))
     });
     let autoscalers = deployment.autoscalers().filter_map(|scaler| {
         let subject = Subject::workload(&scaler.workload.value);
-        context.result("autoscaler", subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
+        context.result(names::AUTOSCALER, subject, scaler.promise.as_ref(), of_autoscaler(context, scaler))
     });
     let quotas = deployment.quotas().filter_map(|quota| {
         let subject = Subject::object(&quota.name.value);
-        context.result("quota", subject, quota.promise.as_ref(), of_quota(context, quota))
+        context.result(names::QUOTA, subject, quota.promise.as_ref(), of_quota(context, quota))
     });
     let limits = deployment.limits().filter_map(|limits| {
         let subject = Subject::object(&limits.namespace.value);
-        context.result("default-limits", subject, limits.promise.as_ref(), of_limits(context, limits))
+        context.result(names::DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
     budgets.chain(autoscalers).chain(quotas).chain(limits).collect()
 }

@@ -4,6 +4,7 @@
 use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::finding::PropertyValue;
+use crate::names;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
@@ -21,7 +22,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     }
     let promise = prerequisites.promise.as_ref();
     let results = listed.iter().filter_map(|((namespace, name), listing)| {
-        context.result("secret", Subject::object(*name), promise, used(context, (namespace, name), listing))
+        context.result(names::SECRET, Subject::object(*name), promise, used(context, (namespace, name), listing))
     });
     results.collect()
 }

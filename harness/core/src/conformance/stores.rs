@@ -8,6 +8,7 @@ use crate::contract::model::Ref;
 use crate::contract::store::{Store, StoreKind};
 use crate::duration::HumanDuration;
 use crate::manifests::workload::Workload;
+use crate::names;
 use crate::proposal::{self, NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
 
 /// A server setting that the contract specifies for a store.
@@ -32,28 +33,28 @@ impl Setting<'_> {
     /// The server's default for the setting.
     fn server_default(&self) -> String {
         match self.check {
-            APPEND_ONLY => "no".to_owned(),
-            NODE_TIMEOUT => NODE_TIMEOUT_MS.to_string(),
+            names::APPEND_ONLY_FILE => "no".to_owned(),
+            names::NODE_TIMEOUT => NODE_TIMEOUT_MS.to_string(),
             _ => SYNC_INTERVAL.to_owned(),
         }
     }
 }
 
-const APPEND_ONLY: &str = "append-only-file";
-const NODE_TIMEOUT: &str = "node-timeout";
-const INTERVAL: &str = "sync-interval";
-
 /// The settings that the contract specifies for a store. A Redis with `appendOnly: false` may still write an
 /// append-only file.
 pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
     let durability = store.durability();
-    let append_only =
-        || Setting { check: APPEND_ONLY, name: "appendonly", expected: "yes".to_owned(), promise: durability };
+    let append_only = || Setting {
+        check: names::APPEND_ONLY_FILE,
+        name: "appendonly",
+        expected: "yes".to_owned(),
+        promise: durability,
+    };
     match &store.kind {
         StoreKind::RedisCluster { append_only: writes_log, node_timeout_ms, .. } => {
             let failover = deployment.failover(&store.name.value).map(|failover| &failover.promise);
             let timeout = Setting {
-                check: NODE_TIMEOUT,
+                check: names::NODE_TIMEOUT,
                 name: "cluster-node-timeout",
                 expected: node_timeout_ms.to_string(),
                 promise: failover.or(store.promise.as_ref()),
@@ -63,7 +64,7 @@ pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting
         StoreKind::Redis { append_only: writes_log } => writes_log.then(append_only).into_iter().collect(),
         StoreKind::NatsJetstream { sync_interval, .. } => {
             let expected = sync_interval.clone();
-            vec![Setting { check: INTERVAL, name: "sync_interval", expected, promise: durability }]
+            vec![Setting { check: names::SYNC_INTERVAL, name: "sync_interval", expected, promise: durability }]
         }
         StoreKind::Postgres { .. } | StoreKind::Etcd => vec![],
     }
@@ -83,7 +84,7 @@ fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<C
     let configured = Settings::of(context.manifests, found);
     let results = settings(context.deployment, store).into_iter().filter_map(|setting| {
         let value = match setting.check {
-            INTERVAL => configured.sync_interval(),
+            names::SYNC_INTERVAL => configured.sync_interval(),
             _ => configured.directive(setting.name),
         };
         // A setting that the manifests lack may be in a Secret or a custom image.

@@ -7,6 +7,7 @@ use crate::contract::workload::{Probe, Security, Workload};
 use crate::expectation;
 use crate::finding::{Finding, PropertyDifference, PropertyValue};
 use crate::manifests::{list, workload::Workload as Found};
+use crate::names;
 use serde_json::{Value, json};
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
@@ -34,7 +35,12 @@ fn of_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
         let deployed = PropertyValue::InOverlay { overlay: deployment.overlay_name.to_owned() };
         let mut comparison = Comparison::default();
         comparison.expect(found.kind, false, PropertyValue::OnlyInOverlays { overlays }, deployed);
-        results.extend(context.result("workload", Subject::workload(found.name), listed.promise.as_ref(), comparison));
+        results.extend(context.result(
+            names::WORKLOAD,
+            Subject::workload(found.name),
+            listed.promise.as_ref(),
+            comparison,
+        ));
     }
     results
 }
@@ -52,7 +58,7 @@ fn of_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     for promised in context.deployment.security_of_unlisted() {
         results.extend(unlisted.iter().filter_map(|found| {
             context.result(
-                "security",
+                names::SECURITY,
                 Subject::workload(found.name),
                 promised.promise.as_ref(),
                 compare_security(context, promised, found),
@@ -80,7 +86,7 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let promise = own.or(promised.promise.as_ref()).map_or(expectation::STARTS.id, |promise| promise.as_str());
         let is_excused =
             contract.is_unconfirmed(promise) || contract.accepted.iter().any(|it| it.promise.value == promise);
-        let check = Check::new(context.scenario, "replicas", promise).when(Situation::NoFault);
+        let check = Check::new(context.scenario, names::REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
         (!differences.is_empty() && !is_excused).then(|| check.broken(Finding::Conformance { properties, differences }))
     });
@@ -112,7 +118,7 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
     let Some(found) = same_name.next().filter(|found| found.kind == promised.kind.as_str()) else {
         let comparison = absent(context, promised);
         return context
-            .result("workload", Subject::workload(name), promised.promise.as_ref(), comparison)
+            .result(names::WORKLOAD, Subject::workload(name), promised.promise.as_ref(), comparison)
             .into_iter()
             .collect();
     };
@@ -126,18 +132,18 @@ fn of_workload(context: &Context<'_>, promised: &Workload) -> Vec<CheckResult> {
             Some(promise) => {
                 let mut replicas = Comparison::default();
                 replicas.number("replicas", expected, Some(found.initial_replicas()));
-                results.extend(context.result("replicas", Subject::workload(name), Some(promise), replicas));
+                results.extend(context.result(names::REPLICAS, Subject::workload(name), Some(promise), replicas));
             }
             None => inventory.number("replicas", expected, Some(found.initial_replicas())),
         }
     }
-    results.extend(context.result("workload", Subject::workload(name), promised.promise.as_ref(), inventory));
+    results.extend(context.result(names::WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
     let security = promised.security.as_ref();
     let security =
         security.and_then(|of| context.deployment.contract.security.iter().find(|it| it.name.value == of.value));
     results.extend(security.and_then(|promised| {
         context.result(
-            "security",
+            names::SECURITY,
             Subject::workload(name),
             promised.promise.as_ref(),
             compare_security(context, promised, found),
