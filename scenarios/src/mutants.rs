@@ -1,4 +1,5 @@
-//! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail.
+//! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail. Failures
+//! that are accepted link to their findings.
 
 use crate::registry;
 use crate::systems;
@@ -94,4 +95,20 @@ fn mutants_name_promises_checks_and_overlays_that_exist() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_accepted_failure_links_to_its_finding() {
+    let mut wrong = Vec::new();
+    for name in systems::names().unwrap() {
+        let found = systems::load(&name).unwrap_or_else(|error| panic!("{error}"));
+        let findings = std::fs::read_to_string(found.folder.join("FINDINGS.md")).unwrap();
+        for entry in &found.contract.accepted {
+            let anchor = entry.link.as_deref().and_then(|link| link.strip_prefix("FINDINGS.md#"));
+            if anchor.is_none_or(|anchor| !findings.contains(&format!("<a id=\"{anchor}\">"))) {
+                wrong.push(format!("{name}: {}", entry.promise.value));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "`link` must name an anchor in FINDINGS.md:\n{}", wrong.join("\n"));
 }

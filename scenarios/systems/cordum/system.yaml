@@ -875,45 +875,53 @@ accepted:
     subject: nats
     overlays: [base, local]
     reason: the base has no volume for NATS, so its streams are gone with its pod (finding 42)
+    link: FINDINGS.md#finding-42
   - promise: kubernetes.keeps-data
     subject: nats
     overlays: [helm]
     reason: a single NATS that loses its power forgets what it has not synced, and a young stream as a whole (finding 45)
+    link: FINDINGS.md#finding-45
   - promise: scaling
     check: autoscaler.load/maximum-starts
     overlays: [production]
     reason: the quota of CPU has no room for the autoscalers' maximum (finding 18)
-    link: https://kubernetes.io/docs/concepts/policy/resource-quotas/
+    link: FINDINGS.md#finding-18
   - promise: monitoring
     check: monitoring.scrape/target-scraped
     subject: cordum-nats-monitor
     reason: NATS has no /metrics (finding 17)
-    link: https://docs.nats.io/running-a-nats-service/nats_admin/monitoring
+    link: FINDINGS.md#finding-17
   - promise: monitoring
     check: monitoring.scrape/alert-silent
     subject: CordumNATSDown
     reason: the alert always fires, since NATS has no /metrics (finding 17)
-    link: https://docs.nats.io/running-a-nats-service/nats_admin/monitoring
+    link: FINDINGS.md#finding-17
   - promise: updates
     check: procedures.printed/overlay-builds
     reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
+    link: FINDINGS.md#finding-14
   - promise: redis.init
     check: procedures.printed/overlay-builds
     reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
+    link: FINDINGS.md#finding-14
   - promise: settings.reload
     reason: the gateway's image has no redis-cli, and Redis serves neither without TLS nor without a password (finding 20)
+    link: FINDINGS.md#finding-20
   - promise: troubleshooting.api-key
     check: troubleshooting.symptoms/symptom-shows
     subject: CrashLoopBackOff on gateway
     reason: a container whose Secret lacks the key is never created, so it cannot crash (finding 37)
+    link: FINDINGS.md#finding-37
   - promise: troubleshooting.init-address
     check: troubleshooting.symptoms/symptom-shows
     subject: ERR Invalid node address
     reason: the job waits for an answer of every node first, which a name without an address never gives (finding 38)
+    link: FINDINGS.md#finding-38
   - promise: troubleshooting.init-partial
     check: troubleshooting.symptoms/symptom-shows
     subject: ERR Nodes don't agree about configuration
     reason: redis-cli refuses nodes that know each other before it compares their configurations (finding 43)
+    link: FINDINGS.md#finding-43
 
 autoscalers:
   - {workload: cordum-api-gateway, min: 2, max: 10, cpuPercent: 70, memoryPercent: 80, promise: scaling, overlays: [production]}

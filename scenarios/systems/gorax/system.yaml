@@ -805,6 +805,7 @@ accepted:
     check: postgres.connections/connections-suffice
     overlays: [production]
     reason: pools of 50 pods have 1250 connections, and more during a rollout, where PostgreSQL takes 100 (finding 11)
+    link: FINDINGS.md#finding-11
 
 steadyState:
   within: 5m

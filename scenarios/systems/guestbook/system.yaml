@@ -148,10 +148,12 @@ objectives:
 accepted:
   - promise: availability
     reason: no follower takes over from the leader (finding 6)
+    link: FINDINGS.md#finding-6
   - promise: entries
     check: deployment.conformance/append-only-file
     overlays: [tutorial]
     reason: the leader writes no log and has no volume (finding 1)
+    link: FINDINGS.md#finding-1
 
 steadyState:
   within: 5m

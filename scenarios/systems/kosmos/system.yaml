@@ -672,10 +672,12 @@ accepted:
   - promise: nodes
     check: deployment.conformance/volumes
     reason: MinIO's claim of 100Gi is larger than the disk of any node (finding 15)
+    link: FINDINGS.md#finding-15
   - promise: scaling
     check: autoscaler.load/maximum-starts
     overlays: [production, printed]
     reason: the quota of CPU has no room for ten Zeus (finding 8)
+    link: FINDINGS.md#finding-8
 
 autoscalers:
   - workload: zeus-orchestrator

@@ -623,57 +623,75 @@ accepted:
     check: deployment.conformance/ingress
     overlays: [development]
     reason: "Required: no certificate is issued for a local machine, so the ingress serves plain HTTP"
+    link: FINDINGS.md#development
   - promise: identity
     overlays: [development]
     reason: "Required: all clients are the same user, since there is no Envoy to identify them"
+    link: FINDINGS.md#development
   - promise: authorization
     overlays: [development]
     reason: "Required: the only user may do everything"
+    link: FINDINGS.md#development
   - promise: tokens.api
     overlays: [development]
     reason: "Security: no Envoy checks tokens, since there is no issuer of any"
+    link: FINDINGS.md#development
   - promise: tokens.sessions
     overlays: [development]
     reason: "Security: sessions are reached without a gateway, and without a token"
+    link: FINDINGS.md#development
   - promise: credentials
     overlays: [development]
     reason: "Security: credentials are kept in memory, and lost with the pod"
+    link: FINDINGS.md#development
   - promise: injection
     overlays: [development]
     reason: "Security: sessions get their secrets from memory"
+    link: FINDINGS.md#development
   - promise: secrets.git
     overlays: [development]
     reason: "Security: no token for Git is set"
+    link: FINDINGS.md#development
   - promise: security.pods
     overlays: [development]
     reason: "Security: pods run with the users and capabilities of their images"
+    link: FINDINGS.md#development
   - promise: security.root
     overlays: [development]
     reason: "Security: containers may write to their root"
+    link: FINDINGS.md#development
   - promise: cors
     overlays: [development]
     reason: "Security: pages of any origin may use the API, so that a frontend can run anywhere"
+    link: FINDINGS.md#development
   - promise: scaling
     overlays: [development]
     reason: "Recommended: there is one replica, and no autoscaler"
+    link: FINDINGS.md#development
   - promise: availability
     overlays: [development]
     reason: "Recommended: no disruption budget could keep the only replica and let its node be drained"
+    link: FINDINGS.md#development
   - promise: network
     overlays: [development]
     reason: "Recommended: no policy restricts traffic between pods"
+    link: FINDINGS.md#development
   - promise: resources
     overlays: [development]
     reason: "Recommended: pods have no requests or limits"
+    link: FINDINGS.md#development
   - promise: claims.isolated
     overlays: [development]
     reason: "Recommended: no policy keeps sessions from mounting the volumes of others"
+    link: FINDINGS.md#development
   - promise: logs
     overlays: [development]
     reason: "Recommended: logs are text, for people"
+    link: FINDINGS.md#development
   - promise: database.connections
     overlays: [development]
     reason: "Recommended: the pool of the only replica has the size that it has by default"
+    link: FINDINGS.md#development
 
 quorums:
   - workload: volundr
