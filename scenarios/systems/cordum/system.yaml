@@ -945,7 +945,8 @@ ingresses:
     host: cordum.example.com
     tls: cordum-ingress-tls
     routes:
-      - {path: /api/v1, workload: cordum-api-gateway, port: 8081}
+      # The guide sets the read timeout for "WebSocket support", and names no path.
+      - {path: /api/v1, workload: cordum-api-gateway, port: 8081, websocket: true}
       - {path: /health, workload: cordum-api-gateway, port: 8081}
       - {path: /, workload: cordum-dashboard, port: 8080}
     annotations:

@@ -3,6 +3,8 @@
 //! `POST /api/v1/jobs` takes `{"topic", "payload"}`; the job's id is the `Idempotency-Key` header or a new one, so that
 //! a retry cannot create a second job. 202 means that JetStream acknowledged the job; any other status guarantees
 //! nothing. `GET /api/v1/jobs/{id}` returns a job's state.
+//!
+//! `/api/v1` itself is a WebSocket echo, which needs no API key: the guide mentions WebSockets, but no path or protocol.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,9 +17,10 @@ use axum::extract::{MatchedPath, Path, Request, State as Shared};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
+use axum::routing::{any, get, post};
 use axum::{Json, Router};
 use gauntlet_agent::nats_link::stored;
+use gauntlet_agent::websocket;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::Instant;
@@ -53,12 +56,13 @@ fn default_topic() -> String {
     "job.default".into()
 }
 
-/// The routes below `/api/v1`, for holders of the API key.
+/// The routes below `/api/v1`, for holders of the API key, and the WebSocket.
 pub fn router(gateway: Arc<Gateway>) -> Router {
     Router::new()
         .route("/api/v1/jobs", post(submit))
         .route("/api/v1/jobs/{id}", get(show))
         .layer(middleware::from_fn_with_state(gateway.clone(), guard))
+        .route("/api/v1", any(|request: Request| async { websocket::echo(request).ok_or(StatusCode::NOT_FOUND) }))
         .with_state(gateway)
 }
 
