@@ -9,7 +9,7 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    ask, burst, cluster_view, confinement, dataset, idle, lifecycle, listener, nats_cli, node, output,
+    ask, burst, cluster_view, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output,
     postgres_connections, probe, unsynced, workload,
 };
 
@@ -71,6 +71,8 @@ enum Command {
     Ask(ask::AskArgs),
     /// Send many requests to a URL at once, and print how many were refused, as JSON.
     Burst(burst::BurstArgs),
+    /// Print the TLS versions that a server accepts and its certificate, as JSON.
+    Handshake(handshake::HandshakeArgs),
     /// Print how the processes of the target container are confined, as JSON.
     Confinement,
 }
@@ -124,6 +126,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Probe(args) => output::json(&probe::probe(&args).await).map(|()| ExitCode::SUCCESS),
         Command::Ask(args) => output::json(&ask::ask(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Confinement => output::json(&confinement::read(Path::new("/proc"))?).map(|()| ExitCode::SUCCESS),
     }
 }

@@ -5,6 +5,7 @@
 //! - [`nats_cli`]: a subset of the `nats` command.
 //! - [`probe`]: network probes; [`ask`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
 //!   in.
+//! - [`handshake`]: the TLS versions and the certificate of a server.
 //! - [`confinement`]: how the processes of another container are confined.
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
@@ -25,6 +26,7 @@ pub mod confinement;
 pub mod dataset;
 pub mod etcd_link;
 pub mod event_stream;
+pub mod handshake;
 pub mod http_client;
 pub mod http_server;
 pub mod idle;

@@ -133,6 +133,16 @@ pub fn client_of_other_authority() -> Result<(String, String), Error> {
     make().with_context(|| "cannot issue a certificate from another authority")
 }
 
+/// A self-signed certificate for one host name, followed by its key, in PEM.
+///
+/// # Errors
+/// Key generation failed.
+pub fn self_signed(host: &str) -> Result<String, Error> {
+    let made = rcgen::generate_simple_self_signed([host.to_owned()])
+        .with_context(|| format!("cannot create a certificate for {host}"))?;
+    Ok(format!("{}{}", made.cert.pem(), made.signing_key.serialize_pem()))
+}
+
 fn purpose(usage: KeyUsage) -> ExtendedKeyUsagePurpose {
     match usage {
         KeyUsage::Server => ExtendedKeyUsagePurpose::ServerAuth,

@@ -52,6 +52,10 @@ pub enum IngressMistake {
 
     /// A Secret's certificate for a host would be rejected by every client.
     Certificate { secret: String, problem: CertificateProblem },
+    /// A handshake presented the controller's default certificate.
+    DefaultCertificate,
+    /// A handshake presented a certificate that every client would reject.
+    ServedCertificate { problem: CertificateProblem },
 }
 
 /// Why a TLS Secret is invalid for a host.

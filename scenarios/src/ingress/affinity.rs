@@ -138,7 +138,7 @@ impl Visits {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ingress::nginx::configuration;
+    use crate::ingress::nginx::{Tls, configuration};
     use crate::ingress::table::routes;
     use crate::ingress::table::tests::{path, shop};
     use serde_json::json;
@@ -169,7 +169,7 @@ mod tests {
     fn the_controller_chooses_among_ready_pods_by_the_cookie() {
         let routes = sticky(&[("session-cookie-name", "shop-pod")], "/");
         assert_eq!(routes[0].pods, ["10.0.0.1:8080", "10.0.0.2:8080"]);
-        let text = configuration(&routes);
+        let text = configuration(&routes, &Tls::default());
         for part in [
             "map $http_cookie $client_shop_shop { default $request_id; \"~(?:^|; )shop-pod=([^;]+)\" $1; }",
             "upstream shop.web.shop.svc.80 { hash $client_shop_shop consistent; server 10.0.0.1:8080; server 10.0.0.2:8080; }",

@@ -1,6 +1,7 @@
 //! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
 
-use gauntlet_core::ingress::CertificateProblem;
+use gauntlet_core::ingress::{CertificateProblem, IngressMistake};
+use gauntlet_core::manifests::certificate::first_in;
 use gauntlet_core::manifests::{Manifest, list};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::ring;
@@ -12,7 +13,7 @@ use rustls::{CertificateError, Error, InconsistentKeys, RootCertStore};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// A host in the rules of an Ingress that has certificates.
+/// A host in the rules of an Ingress.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Host {
     pub ingress: String,
@@ -24,11 +25,16 @@ pub struct Host {
     pub secrets: Vec<String>,
 }
 
-/// The hosts of all Ingresses. If an entry names no Secret, the controller uses its default certificate.
+/// The hosts of all Ingresses that have a Secret.
 pub fn hosts(objects: &[Value]) -> Vec<Host> {
+    all_hosts(objects).into_iter().filter(|host| !host.secrets.is_empty()).collect()
+}
+
+/// The hosts of all Ingresses. For those without a Secret, the controller uses its default certificate.
+pub fn all_hosts(objects: &[Value]) -> Vec<Host> {
     let manifests = Manifest::rendered(objects);
     let ingresses = manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
-    ingresses.flat_map(of_ingress).filter(|host| !host.secrets.is_empty()).collect()
+    ingresses.flat_map(of_ingress).collect()
 }
 
 fn of_ingress(ingress: &Manifest) -> Vec<Host> {
@@ -71,6 +77,37 @@ pub fn problem(
         return Some(CertificateProblem::OtherHost { message });
     }
     out_of_date(&certificate, now).or_else(|| foreign_key(certificate, key))
+}
+
+/// The certificate and key, in one PEM file, that ingress-nginx serves for a host from a Secret's `tls.crt` and
+/// `tls.key`. `None` where it serves its default certificate instead. It does serve expired certificates.
+///
+/// # Errors
+/// The key is of a kind that Gauntlet's client does not support.
+pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<String>, String> {
+    let Some(certificate) = first_in(certificate) else { return Ok(None) };
+    let parsed =
+        (CertificateDer::from_pem_slice(certificate.as_bytes()), PrivateKeyDer::from_pem_slice(key.as_bytes()));
+    let (Ok(public), Ok(private)) = parsed else { return Ok(None) };
+    if covers(&public, host).is_err() {
+        return Ok(None);
+    }
+    match CertifiedKey::from_der(vec![public], private, &ring::default_provider()) {
+        Ok(_) => Ok(Some(format!("{certificate}{key}"))),
+        Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => Ok(None),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Why clients of a host reject the certificate that a handshake presented, in DER. `default` is the controller's
+/// default certificate, in PEM. The issuer is not verified.
+pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> Option<IngressMistake> {
+    let presented = CertificateDer::from(presented);
+    if CertificateDer::from_pem_slice(default.as_bytes()).is_ok_and(|default| default == presented) {
+        return Some(IngressMistake::DefaultCertificate);
+    }
+    let other_host = covers(&presented, host).err().map(|message| CertificateProblem::OtherHost { message });
+    other_host.or_else(|| out_of_date(&presented, now)).map(|problem| IngressMistake::ServedCertificate { problem })
 }
 
 /// Whether a certificate is for a host.
@@ -187,6 +224,32 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
         ] {
             assert_eq!(found(certificate, key, "shop.example", now), expected);
         }
+    }
+
+    #[test]
+    fn a_secret_is_served_if_it_has_a_certificate_for_the_host_and_its_key() {
+        for (certificate, key, host, is_served) in [
+            (CERTIFICATE, KEY, "shop.example", true),
+            (CERTIFICATE, KEY, "other.example", false),
+            (CERTIFICATE, OTHER_KEY, "shop.example", false),
+            (CERTIFICATE, "", "shop.example", false),
+            ("", KEY, "shop.example", false),
+        ] {
+            assert_eq!(key_pair(certificate, key, host), Ok(is_served.then(|| format!("{CERTIFICATE}{KEY}"))));
+        }
+    }
+
+    #[test]
+    fn clients_reject_the_default_certificate_and_one_that_is_expired_or_for_another_host() {
+        let presented = CertificateDer::from_pem_slice(CERTIFICATE.as_bytes()).unwrap();
+        let of = |default: &str, host: &str, now: u64| {
+            rejection(&presented, default, host, UnixTime::since_unix_epoch(std::time::Duration::from_secs(now)))
+        };
+        assert_eq!(of("", "shop.example", NOW), None);
+        assert_eq!(of(CERTIFICATE, "shop.example", NOW), Some(IngressMistake::DefaultCertificate));
+        let problem = CertificateProblem::Expired { days_ago: 2 };
+        assert_eq!(of("", "shop.example", 4_733_683_200), Some(IngressMistake::ServedCertificate { problem }));
+        assert!(of("", "other.example", NOW).is_some());
     }
 
     #[test]

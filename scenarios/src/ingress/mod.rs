@@ -6,6 +6,7 @@
 //! - `proxy`: runs that nginx with the namespace and labels of the cluster's controller
 //! - `traefik`: the same for IngressRoutes, through a Traefik
 //! - `credentials`: those that clients need for a route
+//! - `termination`: the certificates that nginx serves, and what clients get in a handshake
 //! - `settings`: Ingress settings other than routing: `certificates`, `cors` and `rate`
 //! - `promises`: what annotations promise to clients: `redirect`, `timeouts`, `affinity` and `tls_versions`
 
@@ -21,6 +22,7 @@ mod redirect;
 mod routes;
 mod settings;
 pub(crate) mod table;
+mod termination;
 mod timeouts;
 mod tls_versions;
 mod traefik;

@@ -4,27 +4,56 @@
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, and the same for its defaults.
 
 use super::table::{PathKind, Route};
-use super::{affinity, cors, rate, redirect};
+use super::{affinity, cors, rate, redirect, tls_versions};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-/// The port for requests that count as HTTPS, with TLS terminated in front of nginx.
+/// The port for requests that count as HTTPS, but are not encrypted.
 pub const PORT: u16 = 8080;
 
 /// The port for plain HTTP requests.
 pub const PLAIN_PORT: u16 = 8081;
 
+/// The port on which nginx terminates TLS.
+pub const TLS_PORT: u16 = 8443;
+
+/// The name of the default server, which has the default certificate.
+pub const DEFAULT_SERVER: &str = "_";
+
+/// How nginx terminates TLS.
+#[derive(Debug, Default)]
+pub struct Tls {
+    /// `ssl-protocols` of the controller's ConfigMap, if the manifests have it.
+    pub versions: Option<String>,
+    /// The hosts with a certificate of their own. Others get that of the default server.
+    pub hosts: BTreeSet<String>,
+}
+
+/// The name of the file under `/keys` with the certificate and key of a server.
+pub fn key_file(server: &str) -> String {
+    format!("{}.pem", server.replace('*', "_"))
+}
+
+fn certificate(server: &str) -> String {
+    let file = key_file(server);
+    format!("ssl_certificate /keys/{file}; ssl_certificate_key /keys/{file};")
+}
+
 /// All routes, a server for each host. Of two equal paths the first one counts.
-pub fn configuration(routes: &[Route]) -> String {
+///
+/// Only `ssl_protocols` limits the TLS versions: above security level 0, OpenSSL 3 fails every handshake older than 1.2.
+pub fn configuration(routes: &[Route], tls: &Tls) -> String {
     let mut hosts: BTreeMap<Option<&str>, Vec<&Route>> = BTreeMap::new();
     for route in routes {
         hosts.entry(route.host.as_deref()).or_default().push(route);
     }
     // Requests for unknown hosts go to the default server.
     hosts.entry(None).or_default();
-    let servers: String = hosts.iter().map(|(host, routes)| server(*host, routes)).collect();
+    let servers: String = hosts.iter().map(|(host, routes)| server(*host, routes, tls)).collect();
     let shared = routes.iter().flat_map(|route| rate::zone(route).into_iter().chain(affinity::balancer(route)));
     let shared: String = shared.collect::<BTreeSet<String>>().into_iter().collect();
+    let versions = tls.versions.as_deref().unwrap_or(tls_versions::DEFAULT);
+    let default_certificate = certificate(DEFAULT_SERVER);
     format!(
         "daemon off;
 error_log stderr warn;
@@ -41,18 +70,23 @@ http {{
   map $http_upgrade $connection_upgrade {{ default upgrade; '' ''; }}
   map $server_port $client_scheme {{ default https; {PLAIN_PORT} http; }}
   limit_req_log_level notice;
+  ssl_protocols {versions};
+  ssl_ciphers DEFAULT:@SECLEVEL=0;
+  {default_certificate}
 {shared}{servers}}}
 "
     )
 }
 
-fn server(host: Option<&str>, routes: &[&Route]) -> String {
+fn server(host: Option<&str>, routes: &[&Route], tls: &Tls) -> String {
     let default = if host.is_none() { " default_server" } else { "" };
     let mut taken = BTreeSet::new();
     let mut text = format!("{}    listen {PORT}{default};\n    listen {PLAIN_PORT}{default};\n", server_start(host));
+    let own = host.filter(|host| tls.hosts.contains(*host)).map(certificate).unwrap_or_default();
+    // Writing to a String cannot fail.
+    let _ = writeln!(text, "    listen {TLS_PORT} ssl{default}; {own}");
     for route in routes {
         for location in locations(route).into_iter().filter(|location| taken.insert(location.clone())) {
-            // Writing to a String cannot fail.
             let _ = write!(text, "    location {location} {{\n{}    }}\n", directives(route));
         }
     }
@@ -63,7 +97,7 @@ fn server(host: Option<&str>, routes: &[&Route]) -> String {
 }
 
 fn server_start(host: Option<&str>) -> String {
-    format!("  server {{\n    server_name {};\n", host.unwrap_or("_"))
+    format!("  server {{\n    server_name {};\n", host.unwrap_or(DEFAULT_SERVER))
 }
 
 /// The value of a directive in the location that serves a route, whichever Ingress that location comes from.
@@ -147,7 +181,7 @@ mod tests {
     use serde_json::{Value, json};
 
     fn of(annotations: &Value, paths: &Value) -> String {
-        configuration(&routes(&shop(annotations, paths)))
+        configuration(&routes(&shop(annotations, paths)), &Tls::default())
     }
 
     #[test]
@@ -190,7 +224,7 @@ mod tests {
         let hour = json!({"nginx.ingress.kubernetes.io/proxy-read-timeout": "3600"});
         let (paths, other) = (json!([path("/api", "Prefix", "web")]), json!([path("/", "Prefix", "web")]));
         let read = |routes: &[Route], at: usize| {
-            setting(&configuration(routes), &routes[at], "proxy_read_timeout").map(str::to_owned)
+            setting(&configuration(routes, &Tls::default()), &routes[at], "proxy_read_timeout").map(str::to_owned)
         };
         let mut both = routes(&shop(&hour, &paths));
         both.extend(routes(&shop(&Value::Null, &other)));
@@ -202,6 +236,18 @@ mod tests {
         both[1].host = Some("other.example".to_owned());
         assert_eq!(read(&both, 1).as_deref(), Some("3600s"));
         assert_eq!(setting("", &both[1], "proxy_read_timeout"), None);
+    }
+
+    #[test]
+    fn a_host_has_its_own_certificate_or_the_default_one() {
+        let routes = routes(&shop(&Value::Null, &json!([path("/", "Prefix", "web")])));
+        let own = Tls { versions: Some("TLSv1.3".to_owned()), hosts: ["shop.example".to_owned()].into() };
+        for (tls, versions, has_own) in [(Tls::default(), "TLSv1.2 TLSv1.3", false), (own, "TLSv1.3", true)] {
+            let text = configuration(&routes, &tls);
+            assert!(text.contains(&format!("ssl_protocols {versions};")), "{text}");
+            assert!(text.contains("ssl_certificate /keys/_.pem;"), "{text}");
+            assert_eq!(text.contains("listen 8443 ssl; ssl_certificate /keys/shop.example.pem;"), has_own, "{text}");
+        }
     }
 
     #[test]

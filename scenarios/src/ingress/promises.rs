@@ -35,7 +35,7 @@ impl Promises<'_> {
     /// minute.
     pub async fn judge(&self, no_silence: Option<NoSilence>) {
         let results =
-            [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions()];
+            [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions().await];
         results.into_iter().flatten().for_each(|result| self.ctx.record(result));
     }
 
@@ -162,10 +162,16 @@ impl Promises<'_> {
         })
     }
 
-    fn tls_versions(&self) -> Option<CheckResult> {
+    /// Tries each version with one host, since the controller has the same versions for all.
+    async fn tls_versions(&self) -> Option<CheckResult> {
         let wanted = self.wanted.get("ssl-protocols")?;
+        let check = self.check(names::TLS_VERSIONS, &["ssl-protocols"]);
+        let host = self.routes.first()?.host.as_deref().unwrap_or("any.example");
         let configured = tls_versions::configured(self.ctx.deployed_objects());
-        let (outcome, finding) = tls_versions::judge(wanted, configured.as_deref());
-        Some(self.check(names::TLS_VERSIONS, &["ssl-protocols"]).with_outcome(outcome, finding))
+        let tried = self.proxy.handshakes(host).await;
+        Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
+            Ok((outcome, finding)) => check.with_outcome(outcome, finding),
+            Err(message) => check.unknown(Finding::NoAnswer { url: format!("https://{host}"), message }),
+        })
     }
 }

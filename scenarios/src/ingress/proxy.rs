@@ -1,14 +1,14 @@
 //! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
 //! NetworkPolicies admit it. Likewise for Traefik.
 
-use super::nginx::{PLAIN_PORT, PORT};
+use super::nginx::{PLAIN_PORT, PORT, TLS_PORT};
 use crate::workload::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
@@ -67,6 +67,15 @@ pub struct Burst {
     pub ms: u64,
 }
 
+/// The result of one TLS handshake for each version.
+#[derive(Debug, Deserialize)]
+pub struct Handshakes {
+    /// The accepted versions.
+    pub versions: Vec<String>,
+    /// The certificate that nginx presented, in DER. Absent if it accepts neither TLS 1.2 nor 1.3.
+    pub certificate: Option<Vec<u8>>,
+}
+
 /// For progress.
 impl Display for Burst {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -82,16 +91,21 @@ impl Response {
 }
 
 impl<'a> Proxy<'a> {
-    /// Starts it with that configuration.
+    /// Starts it with that configuration, and the files with certificates and keys that it names.
     ///
     /// # Errors
     /// The outer error: nginx could not be run. The inner one: nginx's message if it rejects the configuration.
-    pub async fn start(ctx: &'a ScenarioContext, configuration: String) -> Result<Result<Self, String>, Error> {
+    pub async fn start(
+        ctx: &'a ScenarioContext,
+        configuration: String,
+        keys: Value,
+    ) -> Result<Result<Self, String>, Error> {
         let mut nginx = agent_pod::container("nginx", IMAGE);
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
         let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let settings = json!({"nginx.conf": configuration});
-        let component = ComponentPod::start(ctx, identity(), settings, vec![nginx], listens).await?;
+        let component =
+            ComponentPod::start_with_keys(ctx, identity(), settings, Some(keys), vec![nginx], listens).await?;
         let proxy = Self { component, configuration, hides_errors: false };
         let started = proxy.component.is_up(STARTS_WITHIN, is_ready).await;
         if started.as_ref().is_ok_and(|is_up| *is_up) {
@@ -188,6 +202,15 @@ impl<'a> Proxy<'a> {
     pub async fn burst(&self, url: &str, count: u32) -> Result<Burst, String> {
         let (at, count) = (format!("--at=127.0.0.1:{PORT}"), format!("--count={count}"));
         self.component.agent(&["burst", url, &at, &count], Duration::ZERO).await
+    }
+
+    /// Tries each TLS version with a host name, which may have a wildcard.
+    ///
+    /// # Errors
+    /// A handshake failed for another reason than its version.
+    pub async fn handshakes(&self, host: &str) -> Result<Handshakes, String> {
+        let (host, at) = (host.replacen("*.", "any.", 1), format!("--at=127.0.0.1:{TLS_PORT}"));
+        self.component.agent(&["handshake", &host, &at], Duration::ZERO).await
     }
 
     /// Deletes the proxy's objects.

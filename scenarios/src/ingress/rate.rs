@@ -134,7 +134,7 @@ impl Limit {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ingress::nginx::configuration;
+    use crate::ingress::nginx::{Tls, configuration};
     use crate::ingress::table::routes;
     use crate::ingress::table::tests::{path, shop};
     use serde_json::json;
@@ -195,11 +195,15 @@ mod tests {
         let annotations = json!({"nginx.ingress.kubernetes.io/limit-rps": "50"});
         let paths = json!([path("/", "Prefix", "web"), path("/api", "Exact", "web")]);
         let mut routes = routes(&shop(&annotations, &paths));
-        let (text, zone) = (configuration(&routes), format!("{}.shop-50", routes[0].namespace));
+        let (text, zone) = (configuration(&routes, &Tls::default()), format!("{}.shop-50", routes[0].namespace));
         assert_eq!(text.matches(&format!("limit_req_zone $binary_remote_addr zone={zone}:1m rate=50r/s;")).count(), 1);
         assert_eq!(text.matches(&format!("limit_req zone={zone} burst=250 nodelay;")).count(), 2);
         routes[1].namespace = "other".into();
-        assert_eq!(configuration(&routes).matches("limit_req_zone").count(), 2, "the same name in another namespace");
+        assert_eq!(
+            configuration(&routes, &Tls::default()).matches("limit_req_zone").count(),
+            2,
+            "the same name in another namespace"
+        );
     }
 
     #[test]

@@ -5,6 +5,7 @@
 use super::nginx::configuration;
 use super::proxy::{Proxy, Response};
 use super::table::{Owner, Route, routes, subject};
+use super::termination::Termination;
 use super::{affinity, credentials, settings, traefik};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -76,7 +77,9 @@ impl Scenario for IngressRoutes {
         affinity::find_pods(&mut routes, ctx.deployed_objects(), &ctx.view().snapshot().pods);
         let began = Instant::now();
         let ingresses: BTreeSet<Owner<'_>> = routes.iter().map(Route::owner).collect();
-        let proxy = match Proxy::start(ctx, configuration(&routes)).await? {
+        let termination = Termination::load(ctx).await?;
+        let tls = termination.settings(ctx.deployed_objects());
+        let proxy = match Proxy::start(ctx, configuration(&routes, &tls), termination.keys()).await? {
             Ok(proxy) => proxy,
             Err(complaint) => {
                 for ingress in ingresses {
@@ -101,6 +104,9 @@ impl Scenario for IngressRoutes {
                 Some(why) => check.not_judged(why),
                 None => check.held(Finding::AsExpected),
             });
+            if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
+                ctx.record(result);
+            }
             let no_silence = match stays_open(ctx, &proxy, ingress, &own).await {
                 true => Some(NoSilence::WebsocketPromised),
                 false => (began.elapsed() > SILENCE_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),

@@ -183,7 +183,7 @@ fn by_ingress(judged: Vec<(&Host, Vec<IngressMistake>)>) -> BTreeMap<Owner<'_>, 
 }
 
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
-fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
+pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
     let mut promised =
         entries(ctx, (host.namespace.as_str(), host.ingress.as_str())).into_iter().filter(|it| it.tls.is_some());

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
 
 /// The controller's default versions.
-const DEFAULT: &str = "TLSv1.2 TLSv1.3";
+pub const DEFAULT: &str = "TLSv1.2 TLSv1.3";
 
 /// The versions that the controller's ConfigMap sets; `None` where the manifests do not have it.
 pub fn configured(objects: &[Value]) -> Option<String> {
@@ -21,19 +21,22 @@ pub fn configured(objects: &[Value]) -> Option<String> {
     Some(found.object["data"]["ssl-protocols"].as_str().unwrap_or(DEFAULT).to_owned())
 }
 
-/// Whether clients get the wanted versions. If the controller's ConfigMap is not in the manifests, only the default is
-/// known, which proves nothing.
-pub fn judge(wanted: &str, configured: Option<&str>) -> (Outcome, Finding) {
+/// Whether the versions that nginx `accepted` in handshakes are the wanted ones. The finding says whether they come from
+/// the manifests or from the controller's default.
+///
+/// # Errors
+/// nginx refused a version that it is configured with, so that its TLS library decided and not the deployment.
+pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Result<(Outcome, Finding), String> {
     let versions = |text: &str| text.split_whitespace().map(str::to_owned).collect::<BTreeSet<String>>();
-    let found = configured.unwrap_or(DEFAULT);
-    let is_same = wanted == "*" || versions(wanted) == versions(found);
-    let outcome = match (is_same, configured) {
-        (true, Some(_)) => Outcome::Held,
-        (true, None) => Outcome::NotJudged,
-        (false, _) => Outcome::Broken,
-    };
+    let enabled = versions(configured.unwrap_or(DEFAULT));
+    if let Some(refused) = enabled.iter().find(|version| version.starts_with("TLS") && !accepted.contains(version)) {
+        return Err(format!("the TLS library of nginx refuses {refused}, which is enabled"));
+    }
+    let found = accepted.join(" ");
+    let is_same = wanted == "*" || versions(wanted) == versions(&found);
+    let outcome = if is_same { Outcome::Held } else { Outcome::Broken };
     let wanted = (!is_same).then(|| wanted.to_owned());
-    (outcome, Finding::TlsVersions { found: found.to_owned(), is_default: configured.is_none(), wanted })
+    Ok((outcome, Finding::TlsVersions { found, is_default: configured.is_none(), wanted }))
 }
 
 #[cfg(test)]
@@ -54,18 +57,24 @@ mod tests {
     }
 
     #[test]
-    fn versions_hold_only_where_the_configuration_is_known() {
+    fn exactly_the_wanted_versions_have_to_be_accepted() {
         for (wanted, configured, expected) in [
             ("TLSv1.3 TLSv1.2", Some("TLSv1.2 TLSv1.3"), Outcome::Held),
-            ("TLSv1.2 TLSv1.3", None, Outcome::NotJudged),
+            ("TLSv1.2 TLSv1.3", None, Outcome::Held),
             ("TLSv1.3", None, Outcome::Broken),
             ("TLSv1.2 TLSv1.3", Some("TLSv1 TLSv1.1 TLSv1.2 TLSv1.3"), Outcome::Broken),
             ("TLSv1.2 TLSv1.3", Some("TLSv1.3"), Outcome::Broken),
         ] {
             let (found, is_default) = (configured.unwrap_or(DEFAULT).to_owned(), configured.is_none());
             let wanted_instead = (expected == Outcome::Broken).then(|| wanted.to_owned());
+            let accepted: Vec<String> = found.split(' ').map(str::to_owned).collect();
             let seen = Finding::TlsVersions { found, is_default, wanted: wanted_instead };
-            assert_eq!(judge(wanted, configured), (expected, seen), "{wanted} {configured:?}");
+            assert_eq!(judge(wanted, configured, &accepted), Ok((expected, seen)), "{wanted} {configured:?}");
         }
+    }
+
+    #[test]
+    fn a_refusal_of_an_enabled_version_proves_nothing() {
+        assert!(judge("TLSv1.2", Some("TLSv1 TLSv1.2"), &["TLSv1.2".to_owned()]).is_err());
     }
 }

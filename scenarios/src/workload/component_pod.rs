@@ -45,17 +45,39 @@ impl<'a> ComponentPod<'a> {
     /// An API request failed, or the namespace's quota has no room for the pod.
     pub async fn start(
         ctx: &'a ScenarioContext,
+        identity: PodIdentity,
+        settings: Value,
+        containers: Vec<Value>,
+        readiness: Value,
+    ) -> Result<Self, Error> {
+        Self::start_with_keys(ctx, identity, settings, None, containers, readiness).await
+    }
+
+    /// As [`ComponentPod::start`]. `keys` are files under `/keys`, which a Secret holds.
+    ///
+    /// # Errors
+    /// As [`ComponentPod::start`].
+    pub async fn start_with_keys(
+        ctx: &'a ScenarioContext,
         PodIdentity { namespace, labels }: PodIdentity,
         settings: Value,
+        keys: Option<Value>,
         mut containers: Vec<Value>,
         readiness: Value,
     ) -> Result<Self, Error> {
         let name = format!("gauntlet-{}", ctx.slug());
+        let mut volumes =
+            vec![json!({"name": "settings", "configMap": {"name": name}}), json!({"name": "tmp", "emptyDir": {}})];
+        let mut mounts = vec![
+            json!({"name": "settings", "mountPath": "/settings", "readOnly": true}),
+            json!({"name": "tmp", "mountPath": "/tmp"}),
+        ];
+        if keys.is_some() {
+            volumes.push(json!({"name": "keys", "secret": {"secretName": name}}));
+            mounts.push(json!({"name": "keys", "mountPath": "/keys", "readOnly": true}));
+        }
         for container in &mut containers {
-            container["volumeMounts"] = json!([
-                {"name": "settings", "mountPath": "/settings", "readOnly": true},
-                {"name": "tmp", "mountPath": "/tmp"},
-            ]);
+            container["volumeMounts"] = json!(mounts);
         }
         let mut agent = agent_pod::container("agent", ctx.cluster().agent_image());
         agent["args"] = json!(["idle"]);
@@ -68,6 +90,8 @@ impl<'a> ComponentPod<'a> {
         }
         let metadata = json!({"name": name, "namespace": namespace, "labels": labels});
         let settings = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings});
+        let keys =
+            keys.map(|keys| json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": keys}));
         let pod = json!({
             "apiVersion": "v1", "kind": "Pod", "metadata": metadata,
             "spec": {
@@ -75,12 +99,13 @@ impl<'a> ComponentPod<'a> {
                 "terminationGracePeriodSeconds": 1,
                 "securityContext": agent_pod::security(),
                 "containers": containers,
-                "volumes": [{"name": "settings", "configMap": {"name": name}}, {"name": "tmp", "emptyDir": {}}],
+                "volumes": volumes,
             },
         });
         let is_owned = namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
         let own = is_owned.then(|| namespaces::object(&namespace));
-        let component = Self { ctx, name, objects: own.into_iter().chain([settings, pod]).collect(), namespace };
+        let component =
+            Self { ctx, name, objects: own.into_iter().chain(keys).chain([settings, pod]).collect(), namespace };
         let objects = component.objects.clone();
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress()).await?;
         Ok(component)

@@ -22,6 +22,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
+    SupportedProtocolVersion,
 };
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -141,6 +142,14 @@ impl Tls {
         let connector = Connector { tls: self.clone(), service: service.clone() };
         Ok(endpoint.origin(origin).connect_with_connector_lazy(connector))
     }
+}
+
+/// A client configuration for one TLS version that accepts any certificate.
+pub fn accepting_any(version: &'static SupportedProtocolVersion) -> ClientConfig {
+    let builder = ClientConfig::builder_with_protocol_versions(&[version]);
+    let algorithms = builder.crypto_provider().signature_verification_algorithms;
+    let verifier = Verifier { by_host: HashMap::new(), algorithms };
+    builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth()
 }
 
 /// Connects for a [`Channel`].

@@ -12,7 +12,7 @@
 //! sends the same requests through exec. SIGTERM stops the workload, prints a summary and exits with 0.
 
 mod config;
-mod connection;
+pub(crate) mod connection;
 mod control;
 mod etcd;
 mod lookups;

@@ -62,6 +62,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::BACKUP_WITH_ROOM => "the backup job succeeds on a volume with enough free space".to_owned(),
         names::BACKUP_TAKEN => format!("{of} can be backed up"),
         names::CERTIFICATE_FITS => format!("certificates of the Ingress {of} are valid and match its hosts"),
+        names::CERTIFICATE_SERVED => format!("TLS clients of the Ingress {of} get a valid certificate for their host"),
         names::COMMAND_WORKS => format!("`{of}` works as documented"),
         names::COMMITS_CONFIRMED => {
             format!("a replica of {of} confirms each commit before it is acknowledged to clients")

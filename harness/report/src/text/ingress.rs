@@ -46,6 +46,10 @@ pub fn ingress_mistake(mistake: &IngressMistake) -> String {
             format!("{annotation} should be {wanted}, but nginx's {directive} is {found}")
         }
         IngressMistake::Certificate { secret, problem } => format!("the Secret {secret} {}", certificate(problem)),
+        IngressMistake::DefaultCertificate => {
+            "clients get the controller's default certificate: the Ingress names no Secret with a certificate for this host and its key".to_owned()
+        }
+        IngressMistake::ServedCertificate { problem } => format!("the server {}", certificate(problem)),
     }
 }
 
@@ -100,9 +104,13 @@ pub fn session_affinity(returning: usize, new: usize) -> String {
 /// Describes the TLS versions that the controller offers, and the `wanted` ones if they differ.
 pub fn tls_versions(found: &str, is_default: bool, wanted: Option<&str>) -> String {
     match (wanted, is_default) {
-        (None, false) => format!("by configuration: the controller's ConfigMap has {found}"),
-        (None, true) => format!("{found} are the controller's default, and its ConfigMap is not in the manifests"),
-        (Some(wanted), false) => format!("{wanted} is expected, but the controller's ConfigMap has {found}"),
+        (None, false) => format!("only {found} are accepted, as the controller's ConfigMap sets"),
+        (None, true) => format!(
+            "only {found} are accepted, by the controller's default: the manifests do not set this, and a cluster's controller may differ"
+        ),
+        (Some(wanted), false) => {
+            format!("{wanted} is expected, but {found} are accepted, as the controller's ConfigMap sets")
+        }
         (Some(wanted), true) => {
             format!("{wanted} is expected, but ingress-nginx has no annotation for it: its default is {found}")
         }

@@ -136,9 +136,19 @@ fn affinity_is_reported_by_the_number_of_pods() {
 fn tls_versions_are_reported_with_their_source() {
     let (new, old) = ("TLSv1.2 TLSv1.3", "TLSv1.1 TLSv1.2");
     for (found, is_default, wanted, expected) in [
-        (new, false, None, "by configuration: the controller's ConfigMap has TLSv1.2 TLSv1.3"),
-        (new, true, None, "TLSv1.2 TLSv1.3 are the controller's default, and its ConfigMap is not in the manifests"),
-        (old, false, Some(new), "TLSv1.2 TLSv1.3 is expected, but the controller's ConfigMap has TLSv1.1 TLSv1.2"),
+        (new, false, None, "only TLSv1.2 TLSv1.3 are accepted, as the controller's ConfigMap sets"),
+        (
+            new,
+            true,
+            None,
+            "only TLSv1.2 TLSv1.3 are accepted, by the controller's default: the manifests do not set this, and a cluster's controller may differ",
+        ),
+        (
+            old,
+            false,
+            Some(new),
+            "TLSv1.2 TLSv1.3 is expected, but TLSv1.1 TLSv1.2 are accepted, as the controller's ConfigMap sets",
+        ),
         (
             new,
             true,

@@ -10,3 +10,5 @@ metadata:
   namespace: ingress-nginx
 data:
   ssl-protocols: TLSv1 TLSv1.1 TLSv1.2 TLSv1.3
+  # The controller's default ciphers need TLS 1.2.
+  ssl-ciphers: DEFAULT:@SECLEVEL=0
