@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -16,6 +16,7 @@ use tokio_tungstenite::client_async;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
 use crate::http_client;
+use crate::listener::DELAY_HEADER;
 
 /// Longer than a proxy's connect timeout, so that the proxy's own error response is received.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
@@ -30,6 +31,9 @@ pub struct AskArgs {
     /// Open a WebSocket, leave it idle for this many seconds, then send a message and expect a reply.
     #[arg(long, value_name = "SECONDS")]
     pub idle: Option<u64>,
+    /// Ask a stand-in to delay its response by this many seconds, and wait for it.
+    #[arg(long, value_name = "SECONDS", conflicts_with = "idle")]
+    pub delay: Option<u64>,
     /// Send a CORS preflight request with this origin.
     #[arg(long, value_name = "ORIGIN", conflicts_with = "idle")]
     pub preflight: Option<String>,
@@ -48,6 +52,9 @@ pub struct AskArgs {
 #[derive(Debug, Default, Serialize)]
 pub struct Response {
     pub status: u16,
+    /// A delay was requested, and the response took at least that long.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_delayed: bool,
     /// `X-Upstream`, if present.
     pub upstream: Option<String>,
     /// `X-Upstream-Address`, if present.
@@ -83,8 +90,9 @@ pub async fn ask(args: &AskArgs) -> Result<Response> {
 async fn http(args: &AskArgs) -> Result<Response> {
     let url: reqwest::Url = args.url.parse().context("not a URL")?;
     let host = url.host_str().context("the URL has no host")?.to_owned();
+    let delay = Duration::from_secs(args.delay.unwrap_or_default());
     let client = http_client::plain(|builder| {
-        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(REQUEST_TIMEOUT)
+        builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(REQUEST_TIMEOUT + delay)
     })?;
     let request = match &args.preflight {
         None if args.post => client.post(url).header(header::CONTENT_TYPE, "application/json").body("{}"),
@@ -98,10 +106,16 @@ async fn http(args: &AskArgs) -> Result<Response> {
         None => request,
         Some(cookie) => request.header(header::COOKIE, cookie),
     };
+    let request = match args.delay {
+        None => request,
+        Some(seconds) => request.header(DELAY_HEADER, seconds.to_string()),
+    };
+    let began = Instant::now();
     let answer = request.send().await.context("no answer")?;
     let found = |name: &str| text(answer.headers(), name);
     let response = Response {
         status: answer.status().as_u16(),
+        is_delayed: args.delay.is_some() && began.elapsed() >= delay,
         upstream: found("x-upstream"),
         address: found("x-upstream-address"),
         location: found("location"),

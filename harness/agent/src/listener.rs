@@ -31,6 +31,9 @@ use crate::{event_stream, http_server, lifecycle, migrations, settings, websocke
 /// Prometheus parses this as a comment with no metrics.
 const ANSWER: &str = "# a stand-in that only answers\n";
 
+/// A request header with the seconds by which to delay the response, like a long-running operation.
+pub const DELAY_HEADER: &str = "x-gauntlet-delay";
+
 /// Clusters take up to about a second to stop routing to a terminating pod.
 const DRAIN_MS: u64 = 2000;
 
@@ -99,8 +102,13 @@ async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastC
 
 /// The stand-in's routes.
 pub fn router() -> Router {
-    let answer =
-        |request: Request| async { event_stream::stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER) };
+    let answer = |request: Request| async move {
+        let delay = request.headers().get(DELAY_HEADER).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+        if let Some(seconds) = delay {
+            tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
+        }
+        event_stream::stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER)
+    };
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }
 

@@ -47,17 +47,19 @@ mod tests {
         let at = listener.local_addr().unwrap();
         let stop = CancellationToken::new();
         let served = tokio::spawn(http_server::serve(listener, listener::router(), stop.clone()));
-        for (idle, status) in [(None, 200), (Some(0), 101)] {
+        for (idle, delay, status) in [(None, None, 200), (None, Some(1), 200), (Some(0), None, 101)] {
             let args = AskArgs {
                 url: "http://shop.example/cart".to_owned(),
                 at,
                 idle,
+                delay,
                 preflight: None,
                 cookie: None,
                 body: false,
                 post: false,
             };
-            assert_eq!(ask(&args).await.unwrap().status, status);
+            let answer = ask(&args).await.unwrap();
+            assert_eq!((answer.status, answer.is_delayed), (status, delay.is_some()));
         }
         stop.cancel();
         tokio::time::timeout(Duration::from_secs(10), served).await.unwrap().unwrap().unwrap();

@@ -103,6 +103,7 @@ names! {
     SESSION_AFFINITY = "session-affinity",
     SHARD_SERVED_AGAIN = "shard-served-again",
     SLOTS_SERVED = "slots-served",
+    SLOW_RESPONSE_ARRIVES = "slow-response-arrives",
     SPREAD_OVER_ZONES = "spread-over-zones",
     STAYS_READY = "stays-ready",
     STEADY_STATE = "steady-state",

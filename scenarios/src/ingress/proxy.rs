@@ -44,6 +44,9 @@ pub struct Proxy<'a> {
 #[derive(Debug, Deserialize)]
 pub struct Response {
     pub status: u16,
+    /// It took at least as long as the delay that was requested.
+    #[serde(default)]
+    pub is_delayed: bool,
     /// Absent where nginx answered itself.
     upstream: Option<String>,
     /// Where nginx got the answer: the address of a pod where it chooses among them, else that of a Service.
@@ -169,6 +172,14 @@ impl<'a> Proxy<'a> {
         let answer: Response = self.component.ask((url, PORT), &options, longer).await?;
         let is_error = self.hides_errors && matches!(answer.status, 502..=504);
         Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
+    }
+
+    /// Requests a URL, and asks a stand-in to delay its response by so many seconds.
+    ///
+    /// # Errors
+    /// Why there was no answer.
+    pub async fn ask_with_delay(&self, url: &str, seconds: u64) -> Result<Response, String> {
+        self.component.ask((url, PORT), &[&format!("--delay={seconds}")], Duration::from_secs(seconds)).await
     }
 
     /// Requests a URL over plain HTTP, whereas [`Proxy::ask`] simulates HTTPS.

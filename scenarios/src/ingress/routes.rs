@@ -107,7 +107,9 @@ impl Scenario for IngressRoutes {
             if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
                 ctx.record(result);
             }
-            let no_silence = match stays_open(ctx, &proxy, ingress, &own).await {
+            let (has_websocket, ()) =
+                tokio::join!(stays_open(ctx, &proxy, ingress, &own), slow_responses(ctx, &proxy, ingress, &answering));
+            let no_silence = match has_websocket {
                 true => Some(NoSilence::WebsocketPromised),
                 false => (began.elapsed() > SILENCE_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),
             };
@@ -182,4 +184,25 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
         ctx.record(check.broken(finding));
     }
     is_tried
+}
+
+/// Checks that nginx waits for a delayed response on the routes where the contract says that responses may be slow.
+async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) {
+    let promised = settings::entries(ctx, ingress).into_iter();
+    let paths: Vec<&String> = promised
+        .flat_map(|ingress| &ingress.routes)
+        .filter(|route| route.slow_responses)
+        .map(|route| &route.path)
+        .collect();
+    for path in paths {
+        let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
+        let (check, url) = (check(ctx, ingress, names::SLOW_RESPONSE_ARRIVES), route.url());
+        let answer = proxy.ask_with_delay(&url, IDLE).await;
+        ctx.record(match answer {
+            Ok(answer) if !answer.is_from_pod() => check.broken(Finding::Status { url, status: answer.status }),
+            Ok(answer) if answer.is_delayed => check.held(Finding::took(Duration::from_secs(IDLE), None)),
+            Ok(_) => check.not_judged(Finding::not_observed(NotObserved::ResponseNotDelayed { url })),
+            Err(message) => check.unknown(Finding::NoAnswer { url, message }),
+        });
+    }
 }

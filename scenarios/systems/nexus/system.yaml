@@ -150,7 +150,7 @@ autoscalers:
 ingresses:
   - name: nexus-runtime
     routes:
-      - {path: /, workload: nexus-runtime, port: 3000}
+      - {path: /, workload: nexus-runtime, port: 3000, slowResponses: true}
       - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
     promise: ingress
 

@@ -127,6 +127,9 @@ pub struct Route {
     /// Clients keep WebSockets open on this route, idle for more than a minute.
     #[serde(default)]
     pub websocket: bool,
+    /// HTTP responses on this route may take more than a minute to begin.
+    #[serde(default)]
+    pub slow_responses: bool,
 }
 
 /// What Prometheus scrapes, and the alerts and metrics that people rely on.

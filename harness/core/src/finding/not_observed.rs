@@ -54,6 +54,8 @@ pub enum NotObserved {
     SlowRequests { sent: u32, within_us: u64, per_second: u32 },
     /// An idle connection was closed, with the client's error. nginx would have kept it open.
     ConnectionEnded { url: String, message: String },
+    /// The server did not delay its response on request, which only a stand-in does.
+    ResponseNotDelayed { url: String },
     /// Properties that TLS clients could not determine, each with the client's error, if there was one.
     NoTlsAnswer { properties: BTreeMap<String, Option<String>> },
     /// Requests that were neither served nor refused, with the result of each.

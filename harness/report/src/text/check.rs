@@ -153,6 +153,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::TOKENS_REQUIRED => format!("{of} serves only requests with a valid token"),
         names::TRANSACTIONS_WHOLE => format!("transactions of {of} are atomic"),
         names::TRUNCATED_BACKUP_REFUSED => "a restore from a truncated file does not report success".to_owned(),
+        names::SLOW_RESPONSE_ARRIVES => format!("the Ingress {of} waits more than a minute for an HTTP response"),
         names::WEBSOCKET_STAYS => format!("a WebSocket through the Ingress {of} stays open while it is idle"),
         names::WRITES_NEED_QUORUM => during(&format!("{of} acknowledges no write")),
         names::WORKLOAD_STARTS => format!("{of} starts and becomes ready"),

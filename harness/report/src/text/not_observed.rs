@@ -79,6 +79,9 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::ConnectionEnded { url, message } => {
             return format!("{url}: {message}, and nginx would have waited");
         }
+        NotObserved::ResponseNotDelayed { url } => {
+            return format!("{url} did not delay its response: only a stand-in does so on request");
+        }
         NotObserved::NoTlsAnswer { properties } => {
             let answers = properties.iter().map(|(property, error)| {
                 format!("{property}: {}", error.as_deref().unwrap_or("neither an answer nor a refusal"))
