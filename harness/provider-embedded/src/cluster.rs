@@ -31,6 +31,8 @@ pub struct Running {
     pub state_dir: PathBuf,
     /// Whether the simulated delays of real clusters are disabled.
     pub is_ideal: bool,
+    /// How long DNS caches an answer, if this process launched the cluster.
+    pub dns_cache_seconds: u32,
 }
 
 pub fn outside_host(host: &gauntlet_embedded::OutsideHost) -> OutsideHost {
@@ -172,6 +174,10 @@ impl Cluster for Running {
         let of_nodes = [HoldContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, EnforcePolicies];
         let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, ReviewAccess, MakeVolumes];
         of_nodes.into_iter().chain(others).collect()
+    }
+
+    fn found(&self) -> BTreeMap<String, String> {
+        BTreeMap::from([("DNS cache".to_owned(), format!("{} s", self.dns_cache_seconds))])
     }
 
     fn is_simulated(&self) -> bool {

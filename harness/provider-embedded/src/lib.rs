@@ -74,8 +74,9 @@ const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 /// a cached image wrote their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
 const POD_START_MILLISECONDS: u32 = 1000;
 
-/// CoreDNS's default TTL for cluster names, which K3s and EKS keep. Some clusters use 30 s, and recent kubeadm clusters
-/// do not cache.
+/// CoreDNS's default TTL for cluster names, which K3s and EKS keep. kubeadm sets 30 s, and its recent releases do not
+/// cache these names. It is not derived from the seed: 30 s exceeds the default limits of scenarios, so that the seed
+/// would decide the verdict.
 const DNS_CACHE_SECONDS: u32 = 5;
 
 /// `namespaceDeletionGracePeriod` of Kubernetes' namespace controller.
@@ -92,11 +93,13 @@ pub struct Embedded {
     pub host_access: bool,
     /// Whether Services, NetworkPolicies and DNS follow the pods at once, and all images are on all nodes.
     pub ideal: bool,
+    /// How many seconds DNS caches an answer, in place of the default.
+    pub dns_ttl: Option<u32>,
 }
 
 impl Default for Embedded {
     fn default() -> Self {
-        Self { state_dir: gauntlet_embedded::default_state_dir(), host_access: false, ideal: false }
+        Self { state_dir: gauntlet_embedded::default_state_dir(), host_access: false, ideal: false, dns_ttl: None }
     }
 }
 
@@ -153,9 +156,9 @@ impl Provider for Embedded {
             config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
             config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
             config.pod_start_milliseconds = POD_START_MILLISECONDS;
-            config.dns_cache_seconds = DNS_CACHE_SECONDS;
             config.seed = wanted.seed.0;
         }
+        config.dns_cache_seconds = self.dns_cache_seconds();
         config.zones = true;
         config.metrics = true;
         config.images = images::recipes(&wanted.images, &program)?;
@@ -272,11 +275,24 @@ impl Embedded {
         (cleaned, errors.into_iter().map(convert_error).collect())
     }
 
+    fn dns_cache_seconds(&self) -> u32 {
+        self.dns_ttl.unwrap_or(if self.ideal { 0 } else { DNS_CACHE_SECONDS })
+    }
+
     fn running(&self, info: ClusterInfo, access: Access) -> Running {
         let workers = info.nodes.iter().filter(|node| *node != RESERVED_NODE).cloned().collect();
         let outside = info.outside.iter().map(cluster::outside_host).collect();
         let state_dir = self.state_dir.clone();
-        Running { info, access, workers, outside, handle: Mutex::new(None), state_dir, is_ideal: self.ideal }
+        Running {
+            info,
+            access,
+            workers,
+            outside,
+            handle: Mutex::new(None),
+            state_dir,
+            is_ideal: self.ideal,
+            dns_cache_seconds: self.dns_cache_seconds(),
+        }
     }
 }
 
@@ -328,6 +344,15 @@ mod tests {
         let extension = object("apiregistration.k8s.io/v1", "APIService");
         let adapted = Embedded::default().adapt(vec![settings.clone(), extension, policy.clone()], &[]);
         assert_eq!(adapted, [settings, policy]);
+    }
+
+    #[test]
+    fn a_given_dns_ttl_replaces_the_default() {
+        for (ideal, dns_ttl, seconds) in
+            [(false, None, 5), (true, None, 0), (false, Some(30), 30), (true, Some(30), 30)]
+        {
+            assert_eq!(Embedded { ideal, dns_ttl, ..Embedded::default() }.dns_cache_seconds(), seconds);
+        }
     }
 
     #[test]

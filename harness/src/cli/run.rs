@@ -135,6 +135,10 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub ideal: bool,
 
+    /// How long DNS caches its answers (default: 5, as CoreDNS does, or 0 with --ideal; many kubeadm clusters have 30)
+    #[arg(long, value_parser = |text: &str| super::whole::<u32>(text, 0, 30), value_name = "SECONDS", hide_short_help = true, help_heading = EMBEDDED)]
+    pub dns_ttl: Option<u32>,
+
     /// Image of Gauntlet's agent, which runs clients and stand-ins (default: gauntlet/agent:latest with --cluster kubeconfig;
     /// built from this program with --cluster kind)
     #[arg(long, value_name = "IMAGE", hide_short_help = true, help_heading = CLUSTER)]

@@ -41,6 +41,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.flag("--allow-node-faults", arguments.allow_node_faults);
     words.flag("--allow-host-access", arguments.allow_host_access);
     words.flag("--ideal", arguments.ideal);
+    words.options("--dns-ttl", arguments.dns_ttl);
     words.flag("--no-install", arguments.no_install);
     words.flag("--diagnostics all", arguments.diagnostics == DiagnosticsFor::All);
     let limit = arguments.diagnostics_limit;
@@ -148,6 +149,7 @@ mod tests {
             "gauntlet run --only redis,nats --skip 'quorum loss' --skip drain --seed 7",
             "gauntlet run --exact --only redis.failover --repeat 10 --parallel 2 --keep=failed",
             "gauntlet run nexus --only drain",
+            "gauntlet run --ideal --dns-ttl 30",
             "gauntlet run ./shop --smoke --accept 'kubernetes.drains=one replica'",
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
             "gauntlet run install.yaml -n argocd",

@@ -55,6 +55,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         kind: Some(&arguments.kind),
         host_access: arguments.allow_host_access,
         ideal: arguments.ideal,
+        dns_ttl: arguments.dns_ttl,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
     let baseline = arguments.baseline.as_ref();

@@ -164,7 +164,7 @@ pub trait Cluster: Send + Sync {
         None
     }
 
-    /// The discovered features of an existing cluster, by name.
+    /// The discovered features of an existing cluster, or the settings of an embedded one, by name.
     fn found(&self) -> BTreeMap<String, String> {
         BTreeMap::new()
     }

@@ -53,6 +53,8 @@ pub struct Details<'a> {
     pub host_access: bool,
     /// Services of an embedded cluster follow their pods at once.
     pub ideal: bool,
+    /// How many seconds the DNS of an embedded cluster caches an answer.
+    pub dns_ttl: Option<u32>,
 }
 
 const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
@@ -75,6 +77,11 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
     }
     Ok(match name {
         "kind" => Arc::new(kind(details)?),
-        _ => Arc::new(Embedded { host_access: details.host_access, ideal: details.ideal, ..Embedded::default() }),
+        _ => Arc::new(Embedded {
+            host_access: details.host_access,
+            ideal: details.ideal,
+            dns_ttl: details.dns_ttl,
+            ..Embedded::default()
+        }),
     })
 }
