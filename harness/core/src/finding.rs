@@ -535,7 +535,7 @@ pub enum AlertState {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Delay {
     pub kind: DelayKind,
-    /// The affected image or DNS name.
+    /// The affected image, DNS name or pod.
     pub of: String,
     pub us: u64,
 }
@@ -548,6 +548,10 @@ pub enum DelayKind {
     ImagePull,
     /// DNS returned a stale cached answer of this age.
     DnsCache,
+    /// NetworkPolicies admitted the pod as a peer this long after its start.
+    PolicyAdmission,
+    /// Another pod started later than the one that failed: its node is slower, and waited this long.
+    PodStart,
 }
 
 /// The allowed loss.

@@ -1,6 +1,6 @@
 //! Remarks: what readers of a run's results need to know and no check records, as data that reports turn into sentences.
 
-use crate::finding::PropertyDifference;
+use crate::finding::{Delay, PropertyDifference};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -65,6 +65,8 @@ pub enum Remark {
     ChangedDuringBackup { relations: usize },
     /// A Job failed so early that NetworkPolicies may not have admitted its pod yet.
     JobFailedEarly { job: String },
+    /// A Job failed, and these delays may be the cause.
+    JobDelayed { job: String, delays: Vec<Delay> },
     /// Symptoms that were not tried, since the system did not recover from an earlier one.
     SymptomsNotTried { symptoms: Vec<String> },
     /// A volume of the run could not be deleted.

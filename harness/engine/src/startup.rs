@@ -172,7 +172,8 @@ impl Start<'_> {
         let mut results = Vec::new();
         for (problem, outcome) in all.collect::<Vec<_>>() {
             let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-            let late = (may_be_too_early(&problem, &snapshot, &policies), met_delays(self.cluster, &problem).await);
+            let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
+            let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let busy = self.why_late(&problem, &snapshot, processors).await;
             let result = result(self.scenario, deployment, problem, outcome, log, late);
             results.push(match busy {

@@ -279,6 +279,8 @@ fn delay(met: gauntlet_embedded::Delay) -> Delay {
     let kind = match met.kind {
         gauntlet_embedded::DelayKind::ImagePull => DelayKind::ImagePull,
         gauntlet_embedded::DelayKind::DnsCache => DelayKind::DnsCache,
+        gauntlet_embedded::DelayKind::PolicyAdmission => DelayKind::PolicyAdmission,
+        gauntlet_embedded::DelayKind::PodStart => DelayKind::PodStart,
     };
     Delay { kind, of: met.of, us: met.ms.saturating_mul(1000) }
 }

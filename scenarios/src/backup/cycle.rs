@@ -146,7 +146,7 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         let job = format!("gauntlet-{}-{}", ctx.slug(), self.loss.word());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
-            take::remark_if_too_early(ctx, target.namespace(), &job).await;
+            take::remark_on_delays(ctx, target.namespace(), &job).await;
         }
         let worked = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
         let histories = fleet.finish().await?;

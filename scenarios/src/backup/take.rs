@@ -4,7 +4,7 @@ use super::names;
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::claims::{Claim, MOUNT};
 use gauntlet_cluster::jobs::{self, Ended};
-use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, problems};
+use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early, met_delays, problems};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
@@ -136,11 +136,17 @@ pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Val
     Ok(await_end(ctx, target.namespace(), name, target.backup.within.0).await.ok())
 }
 
-/// Adds a remark if a failed job may have made its only connection attempt before NetworkPolicies admitted its pod.
-pub async fn remark_if_too_early(ctx: &ScenarioContext, namespace: &str, name: &str) {
+/// Adds a remark with the cluster's delays that may be why a job failed, such as a late admission by NetworkPolicies.
+pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str) {
     let (snapshot, policies) = (ctx.view().snapshot(), late_policies(ctx.cluster()).await);
     let failed = problems(&[startup::Workload::new("Job", namespace, name)], &snapshot, &Existing::default());
-    if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
+    let mut delays = Vec::new();
+    for problem in &failed {
+        delays.extend(met_delays(ctx.cluster(), problem, &snapshot, &policies).await);
+    }
+    if !delays.is_empty() {
+        ctx.remark(Remark::JobDelayed { job: name.to_owned(), delays });
+    } else if failed.iter().any(|problem| may_be_too_early(problem, &snapshot, &policies)) {
         ctx.remark(Remark::JobFailedEarly { job: name.to_owned() });
     }
 }

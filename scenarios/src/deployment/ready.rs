@@ -194,7 +194,8 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
         }
         let policies = late_policies(ctx.cluster()).await;
         for problem in found {
-            let late = (may_be_too_early(&problem, &snapshot, &policies), met_delays(ctx.cluster(), &problem).await);
+            let delays = met_delays(ctx.cluster(), &problem, &snapshot, &policies).await;
+            let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
             ctx.record(check.broken(not_started(problem, log, late)));

@@ -46,9 +46,8 @@ pub fn may_be_too_early(problem: &Problem, snapshot: &Snapshot, policies: &[Netw
 }
 
 /// Counted from the start of the pod's first container: policies have admitted a pod whose init containers took long.
-fn failed_early(pod: &Pod, container: &str) -> bool {
-    let states = statuses(pod).flat_map(|it| [&it.state, &it.last_state].into_iter().flatten());
-    let Some(first_start) = states.filter_map(started_at).min() else { return false };
+pub(super) fn failed_early(pod: &Pod, container: &str) -> bool {
+    let Some(first_start) = first_start(pod) else { return false };
     // Before the second restart the node waits for longer than policies take.
     let Some(status) = statuses(pod).find(|it| it.name == container && it.restart_count <= 1) else { return false };
     let mut ends = [&status.state, &status.last_state].into_iter().flatten().filter_map(|it| it.terminated.as_ref());
@@ -56,6 +55,12 @@ fn failed_early(pod: &Pod, container: &str) -> bool {
         let after = end.finished_at.as_ref().and_then(|at| Duration::try_from(at.0.duration_since(first_start)).ok());
         end.exit_code != 0 && !NOT_BY_ITSELF.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)
     })
+}
+
+/// The earliest known start of one of the pod's containers.
+pub(super) fn first_start(pod: &Pod) -> Option<Timestamp> {
+    let states = statuses(pod).flat_map(|it| [&it.state, &it.last_state].into_iter().flatten());
+    states.filter_map(started_at).min()
 }
 
 fn started_at(state: &ContainerState) -> Option<Timestamp> {

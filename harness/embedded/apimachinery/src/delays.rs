@@ -44,7 +44,7 @@ impl Draw {
 #[serde(rename_all = "kebab-case")]
 pub struct Delay {
     pub kind: DelayKind,
-    /// The affected image or DNS name.
+    /// The affected image, DNS name or pod.
     pub of: String,
     pub ms: u64,
 }
@@ -56,6 +56,16 @@ pub enum DelayKind {
     ImagePull,
     /// DNS returned a stale cached answer of this age.
     DnsCache,
+    /// NetworkPolicies admitted the pod as a peer this long after its start.
+    PolicyAdmission,
+    /// The pod's node waited this long before it started the pod.
+    PodStart,
+}
+
+impl Delay {
+    pub fn new(kind: DelayKind, of: &str, duration: Duration) -> Self {
+        Self { kind, of: of.to_owned(), ms: u64::try_from(duration.as_millis()).unwrap_or(u64::MAX) }
+    }
 }
 
 /// By namespace and name of the pod.
@@ -76,6 +86,11 @@ impl MetDelays {
             Some(known) => known.ms = known.ms.max(delay.ms),
             None => delays.push(delay),
         }
+    }
+
+    /// Forgets the delays of an earlier pod with this name.
+    pub fn forget(&self, namespace: &str, pod: &str) {
+        self.by_pod.lock().remove(&(namespace.to_owned(), pod.to_owned()));
     }
 
     /// A pod's delays, in order of first occurrence.
@@ -120,5 +135,7 @@ mod tests {
         }
         assert_eq!(met.clone().of("shop", "web"), [delay("db", 7), delay("cache", 9)]);
         assert_eq!(met.of("shop", "other"), []);
+        met.forget("shop", "web");
+        assert_eq!(met.of("shop", "web"), []);
     }
 }

@@ -350,8 +350,7 @@ pub fn finding(finding: &Finding) -> String {
         }
         Finding::TimeoutsConfigured { reason } => ingress::timeouts_configured(*reason),
         Finding::NotStarted { pod, container, cause, log, may_be_too_early, delays } => {
-            let hint = if *may_be_too_early { startup::TOO_EARLY } else { "" };
-            format!("{}{hint}{}", startup::detail(pod, container, cause, log), startup::late(delays))
+            format!("{}{}", startup::detail(pod, container, cause, log), startup::late(*may_be_too_early, delays))
         }
         Finding::Conformance { properties, differences } => conformance(properties, differences),
         Finding::WithoutPods { us } => format!("none for {}", seconds(*us)),

@@ -1,6 +1,7 @@
 //! Text for the remarks of a run.
 
 use super::property::difference;
+use super::startup::delayed;
 use gauntlet_core::finding::PropertyDifference;
 use gauntlet_core::remark::{ClassKind, JobSidecar, Remark, UntestedRoute};
 use std::collections::BTreeMap;
@@ -67,6 +68,7 @@ pub fn remark(remark: &Remark) -> String {
             "the job {job} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as \
              on real clusters; run it with --ideal to see whether that was the cause"
         ),
+        Remark::JobDelayed { job, delays } => format!("the job {job} failed: {}", delayed(delays)),
         Remark::SymptomsNotTried { symptoms } => {
             format!("the system did not recover, so these symptoms were not tried: {}", symptoms.join(", "))
         }

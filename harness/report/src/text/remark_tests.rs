@@ -1,6 +1,7 @@
 //! Tests of the text of remarks.
 
 use super::*;
+use gauntlet_core::finding::{Delay, DelayKind};
 
 fn s(text: &str) -> String {
     text.to_owned()
@@ -139,6 +140,14 @@ fn remarks_about_scenarios_are_one_sentence_each() {
             Remark::JobFailedEarly { job: s("backup") },
             "the job backup failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, \
              as on real clusters; run it with --ideal to see whether that was the cause",
+        ),
+        (
+            Remark::JobDelayed {
+                job: s("backup"),
+                delays: vec![Delay { kind: DelayKind::PolicyAdmission, of: s("backup-x"), us: 700_000 }],
+            },
+            "the job backup failed: NetworkPolicies admitted the pod backup-x 0.7 s after its start, as on real \
+             clusters; run it with --ideal to see whether that was the cause",
         ),
         (
             Remark::SymptomsNotTried { symptoms: two() },

@@ -3,25 +3,29 @@
 use super::words::{list, plural, seconds};
 use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
 
-/// Hint for a program that may have given up before NetworkPolicies admitted its pod.
-pub const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; run it with \
-                             --ideal to see whether that was the cause";
+/// Hint for a program that may have given up before NetworkPolicies admitted its pod, if the delay was not recorded.
+const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; run it with \
+                         --ideal to see whether that was the cause";
 
-/// Like [`TOO_EARLY`], for a pod that was delayed by an image pull or a stale DNS answer.
-pub fn late(delays: &[Delay]) -> String {
+/// The hints for a pod that may have failed because of the cluster's delays.
+pub fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
+    let is_recorded = delays.iter().any(|delay| delay.kind == DelayKind::PolicyAdmission);
+    let general = if may_be_too_early && !is_recorded { TOO_EARLY } else { "" };
+    if delays.is_empty() { general.to_owned() } else { format!("{general}\nhint: {}", delayed(delays)) }
+}
+
+/// Names each delay with its duration, and the option that disables them.
+pub fn delayed(delays: &[Delay]) -> String {
     let causes = delays.iter().map(|Delay { kind, of, us }| match kind {
         DelayKind::ImagePull => format!("it waited {} for the image {of}", seconds(*us)),
         DelayKind::DnsCache => {
             format!("DNS gave it a stale answer for {of} that was {} old", seconds(*us))
         }
+        DelayKind::PolicyAdmission => format!("NetworkPolicies admitted the pod {of} {} after its start", seconds(*us)),
+        DelayKind::PodStart => format!("the pod {of} started after it, on a slower node that took {}", seconds(*us)),
     });
-    match causes.collect::<Vec<String>>() {
-        causes if causes.is_empty() => String::new(),
-        causes => format!(
-            "\nhint: {}, as on real clusters; run it with --ideal to see whether that was the cause",
-            list(&causes)
-        ),
-    }
+    let causes: Vec<String> = causes.collect();
+    format!("{}, as on real clusters; run it with --ideal to see whether that was the cause", list(&causes))
 }
 
 /// One sentence with the cause and the program's last log line.
@@ -97,11 +101,14 @@ mod tests {
     #[test]
     fn delays_are_reported_with_the_option_that_disables_them() {
         let delay = |kind, of: &str| Delay { kind, of: of.to_owned(), us: 12_000_000 };
-        let hint = late(&[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
+        let hint = late(false, &[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
         for part in ["\nhint: DNS gave it a stale answer for db.shop.svc", "for the image web:1", "--ideal"] {
             assert!(hint.contains(part), "{hint}");
         }
-        assert_eq!(late(&[]), "");
+        assert_eq!(late(false, &[]), "");
+        let hint = late(true, &[delay(DelayKind::PolicyAdmission, "web-1"), delay(DelayKind::PodStart, "db-0")]);
+        assert!(hint.starts_with("\nhint: NetworkPolicies admitted the pod web-1 12 s after its start and "), "{hint}");
+        assert!(hint.contains("the pod db-0 started after it, on a slower node that took 12 s"), "{hint}");
     }
 
     #[test]

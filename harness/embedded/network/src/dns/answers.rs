@@ -79,8 +79,7 @@ impl Answers {
             str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
         };
         if let Some(pod) = pods.iter().find(is_it) {
-            let ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
-            let delay = Delay { kind: DelayKind::DnsCache, of: name.to_owned(), ms };
+            let delay = Delay::new(DelayKind::DnsCache, name, age);
             self.met.note(object::namespace(pod), object::name(pod), delay);
         }
     }

@@ -28,6 +28,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::informer::Informer;
 use embedded_apimachinery::object;
 use embedded_apimachinery::resource::{NAMESPACES, NETWORK_POLICIES, PODS};
@@ -82,6 +83,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Dela
         }
         let now = Instant::now();
         outdated |= newcomers.take_in(known.pods.starts(), now);
+        note_delays(&known.pods, &newcomers, network.met_delays());
         let mut wait = newcomers.next_within(now);
         if outdated {
             known.cluster.newcomers.clone_from(newcomers.addresses());
@@ -106,6 +108,15 @@ pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Dela
             () = shutdown.cancelled() => return,
             () = changed => {}
             () = tokio::time::sleep(wait) => {}
+        }
+    }
+}
+
+/// Records the admission delays of the pods that have just started.
+fn note_delays(pods: &AttachedPods, newcomers: &Newcomers, met: &MetDelays) {
+    for pod in pods.all() {
+        if let Some(delay) = newcomers.drawn(pod.address) {
+            met.note(&pod.namespace, &pod.name, Delay::new(DelayKind::PolicyAdmission, &pod.name, delay));
         }
     }
 }

@@ -21,11 +21,20 @@ pub(super) struct Newcomers {
     /// When each pod that has started is a peer.
     peer_from: BTreeMap<Ipv4Addr, Instant>,
     addresses: BTreeSet<Ipv4Addr>,
+    /// The delays of the pods that started in the last update.
+    drawn: BTreeMap<Ipv4Addr, Duration>,
 }
 
 impl Newcomers {
     pub fn new(longest: Duration, draw: Draw) -> Self {
-        Self { longest, draw, started: BTreeMap::new(), peer_from: BTreeMap::new(), addresses: BTreeSet::new() }
+        Self {
+            longest,
+            draw,
+            started: BTreeMap::new(),
+            peer_from: BTreeMap::new(),
+            addresses: BTreeSet::new(),
+            drawn: BTreeMap::new(),
+        }
     }
 
     /// Updates the state from all attached pods: for each, the name of its template, its address, and whether it has
@@ -36,9 +45,14 @@ impl Newcomers {
         }
         let before = std::mem::take(&mut self.peer_from);
         let mut addresses = BTreeSet::new();
+        self.drawn.clear();
         for (template, address, has_started) in pods {
-            let known = before.get(&address).copied();
-            let peer_from = known.or_else(|| has_started.then(|| now + self.delay(template)));
+            let mut peer_from = before.get(&address).copied();
+            if has_started && peer_from.is_none() {
+                let delay = self.delay(template);
+                self.drawn.insert(address, delay);
+                peer_from = Some(now + delay);
+            }
             self.peer_from.extend(peer_from.map(|from| (address, from)));
             if peer_from.is_none_or(|from| now < from) {
                 addresses.insert(address);
@@ -54,6 +68,11 @@ impl Newcomers {
         let number = self.started.entry(template.to_owned()).or_default();
         *number += 1;
         self.draw.evenly(&format!("peer {template} {number}"), SHORTEST.min(self.longest), self.longest)
+    }
+
+    /// The delay of the pod at this address, if it started in the last update.
+    pub fn drawn(&self, address: Ipv4Addr) -> Option<Duration> {
+        self.drawn.get(&address).copied()
     }
 
     /// The addresses that are not peers yet.
@@ -108,6 +127,7 @@ mod tests {
             assert_eq!(newcomers.take_in([("web-", POD, has_started)].into_iter(), now), has_changed, "{after:?}");
             assert_eq!(newcomers.addresses().contains(&POD), is_new, "{after:?}");
             assert_eq!(newcomers.next_within(now), next, "{after:?}");
+            assert_eq!(newcomers.drawn(POD), (after == late).then_some(delay), "{after:?}");
         }
         assert!(!newcomers.take_in(std::iter::empty(), start + late * 3));
         assert!(newcomers.take_in([("other", POD, true)].into_iter(), start + late * 3), "the address has a new owner");

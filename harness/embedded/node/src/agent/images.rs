@@ -27,8 +27,7 @@ pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now
 
 /// Records that a pod had to wait for its image, and returns the kubelet's `Pulled` message.
 fn pulled(node: &Node, pod: &Value, image: &str, took: Duration) -> String {
-    let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-    let delay = Delay { kind: DelayKind::ImagePull, of: image.to_owned(), ms };
+    let delay = Delay::new(DelayKind::ImagePull, image, took);
     node.machine.pulls.met.note(object::namespace(pod), object::name(pod), delay);
     let seconds = took.as_secs_f64();
     format!(

@@ -5,9 +5,10 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Utc};
+use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::{ApiExt, timestamp};
@@ -102,6 +103,17 @@ pub(super) enum Next {
     Finished,
 }
 
+/// The time until the node starts this pod. It is the first of the pod's recorded delays.
+fn start_delay(node: &Node, pod: &Object) -> Duration {
+    let (namespace, name) = (object::namespace(pod), object::name(pod));
+    let (met, delay) = (&node.machine.pulls.met, node.machine.speeds.start_delay(&node.name));
+    met.forget(namespace, name);
+    if !delay.is_zero() {
+        met.note(namespace, name, Delay::new(DelayKind::PodStart, name, delay));
+    }
+    delay
+}
+
 impl Worker {
     /// `directory` holds the pod's state from before the node was powered off; it is empty for a new pod.
     pub fn new(
@@ -126,7 +138,7 @@ impl Worker {
             slot::after_reboot(&mut slots, object::str_at(&pod, "/spec/restartPolicy"), Utc::now());
         }
         Self {
-            due_at: Instant::now() + node.machine.speeds.start_delay(&node.name),
+            due_at: Instant::now() + start_delay(&node, &pod),
             node,
             slots,
             pod,
