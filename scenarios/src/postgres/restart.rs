@@ -45,7 +45,7 @@ impl Scenario for Restart {
         let workload = workload.ok_or_else(|| Error::harness("the contract has no workload for it"))?;
         let promise = store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str());
         let within = deployment.contract.steady_state.within.0;
-        let (control, fleet) = start_load(ctx, Load::every_ms(20)).await?;
+        let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(20) }).await?;
 
         let pods = pods_of(workload, &ctx.view().snapshot());
         let pods: Vec<PodId> = pods.iter().filter(|pod| is_ready(pod)).map(|pod| PodId::of(pod)).collect();

@@ -43,12 +43,13 @@ impl<'a> Writers<'a> {
         Ok((control, Some(Self { ctx, fleet })))
     }
 
-    /// Like [`Writers::start`], without a Services client. The control covers only the writers.
+    /// Like [`Writers::start`], without a Services client. The control covers only the writers. They look up the
+    /// members in DNS while they are not served.
     ///
     /// # Errors
     /// As [`Writers::start`].
     pub async fn alone(ctx: &'a ScenarioContext) -> Result<(Control, Self), Error> {
-        let (control, fleet) = start_load(ctx, Load::every_ms(50)).await?;
+        let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
         Ok((control, Self { ctx, fleet }))
     }
 
