@@ -1,5 +1,5 @@
 //! Packs the files of `scenarios/systems` for embedding in the binary: `files.rs` lists their paths and sizes,
-//! `[("cordum/system.yaml", 1234), …]`, and `contents.deflate` has their contents in that order.
+//! `[("shop/system.yaml", 1234), …]`, and `contents.deflate` has their contents in that order.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

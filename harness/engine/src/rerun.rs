@@ -12,7 +12,7 @@ const ADDED: [&str; 5] = ["--expect-digest system=", ",overlay=", "--seed", "--e
 /// A run's arguments, in shell syntax.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RerunCommand {
-    /// The part common to all scenarios: `gauntlet run cordum …`, without a seed.
+    /// The part common to all scenarios: `gauntlet run shop …`, without a seed.
     pub command: String,
     /// The options that select scenarios and repetitions.
     pub selection: String,

@@ -196,7 +196,7 @@ Examples:
 #[derive(Debug, Args)]
 pub struct SystemArgs {
     /// System under test: the name of a bundled one, or a folder with a system.yaml
-    #[arg(long, default_value = "cordum", value_name = "NAME|DIR")]
+    #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR")]
     pub system: String,
 }
 

@@ -87,7 +87,7 @@ pub struct RunArgs {
     pub allow_empty: bool,
 
     /// System under test: the name of a bundled one, or a folder with a system.yaml; same as DEPLOYMENT
-    #[arg(long, default_value = "cordum", value_name = "NAME|DIR", hide_short_help = true, help_heading = SYSTEM)]
+    #[arg(long, default_value = gauntlet_systems::DEFAULT, value_name = "NAME|DIR", hide_short_help = true, help_heading = SYSTEM)]
     pub system: String,
 
     /// Overlay to deploy (default: set by the contract)

@@ -14,6 +14,9 @@ use std::path::{Path, PathBuf};
 /// The file that makes a folder a system.
 pub const CONTRACT: &str = "system.yaml";
 
+/// The bundled system that commands use if none is named.
+pub const DEFAULT: &str = include_str!("../../../scenarios/systems/default.txt").trim_ascii();
+
 /// A system under test and its folder.
 #[derive(Debug)]
 pub struct Found {
@@ -106,7 +109,7 @@ mod tests {
     #[test]
     fn every_bundled_system_has_a_valid_contract() {
         let names = names().unwrap();
-        assert!(!names.is_empty());
+        assert!(names.iter().any(|name| name == DEFAULT), "{names:?}");
         for name in names {
             let found = load(&name).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(found.contract.name.value, name, "a system's folder has its name");

@@ -96,20 +96,43 @@ fn core_does_no_input_or_output() {
     }
 }
 
+/// A source file without its module of tests, in lowercase. Tests may use the bundled systems and the providers.
+fn code_of(file: &Path) -> String {
+    let text = std::fs::read_to_string(file).unwrap();
+    text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().to_lowercase()
+}
+
 #[test]
-fn scenarios_name_no_provider_and_no_system_and_the_agent_no_system() {
-    for (folder, names) in
-        [("scenarios/src", &["cordum", "kubeconfig", "provider::"][..]), ("harness/agent/src", &["cordum"])]
-    {
-        let files = rust_files(&root().join(folder));
-        assert!(!files.is_empty());
-        for file in files {
-            let text = std::fs::read_to_string(&file).unwrap();
-            // Tests may use the bundled systems.
-            let code = text.split("#[cfg(test)]").next().unwrap_or_default().to_lowercase();
-            for name in names {
-                assert!(!code.contains(name), "{} says `{name}`", file.display());
-            }
+fn scenarios_name_no_provider() {
+    let files = rust_files(&root().join("scenarios/src"));
+    assert!(!files.is_empty());
+    for file in files {
+        let code = code_of(&file);
+        for name in ["kubeconfig", "provider::"] {
+            assert!(!code.contains(name), "{} says `{name}`", file.display());
+        }
+    }
+}
+
+#[test]
+fn harness_and_scenarios_name_no_system() {
+    // The names of the other bundled systems are ordinary words.
+    const SYSTEMS: [&str; 5] = ["cordum", "gorax", "kosmos", "nexus", "volundr"];
+    let root = root();
+    let files: Vec<PathBuf> =
+        ["harness", "scenarios/src"].iter().flat_map(|folder| rust_files(&root.join(folder))).collect();
+    assert!(files.len() > 50, "the sources were not found");
+    for file in files {
+        let path = file.strip_prefix(&root).unwrap().display().to_string();
+        if path.contains("/tests/") || path.ends_with("tests.rs") {
+            continue;
+        }
+        for line in code_of(&file).lines() {
+            let is_help_example = path.starts_with("harness/src/cli/") && line.starts_with("  gauntlet ");
+            // Stand-ins are crates beside their systems, linked in so that Gauntlet is one binary.
+            let links_stand_ins = path == "harness/src/main.rs" && line.contains("_standins::");
+            let names_one = SYSTEMS.iter().any(|name| line.contains(name));
+            assert!(!names_one || is_help_example || links_stand_ins, "{path} names a system: {line}");
         }
     }
 }
