@@ -118,6 +118,25 @@ mod tests {
     }
 
     #[test]
+    fn on_one_node_scenarios_that_move_pods_are_skipped_and_every_promise_keeps_a_judge() {
+        let contract = systems::load("kosmos").unwrap().contract;
+        let deployment = contract.deployment(Some("staging")).unwrap();
+        assert_eq!(deployment.overlay.nodes.map(std::num::NonZeroU8::get), Some(1));
+        let skipped = |workers: usize| -> BTreeSet<&str> {
+            let skipped = all().into_iter().filter(|it| plan::too_few_nodes(*it, deployment, workers).is_some());
+            skipped.map(|scenario| scenario.info().name).collect()
+        };
+        let on_one = skipped(1);
+        let moving =
+            ["drain.nodes", "drain.quorum", "node.freeze", "node.isolation", "node.loss", "postgres.node-failover"];
+        assert_eq!(on_one, BTreeSet::from(moving));
+        assert!(skipped(2).is_empty());
+        for (promise, judges) in deployment.judges() {
+            assert!(judges.iter().any(|judge| !on_one.contains(judge.as_str())), "nothing judges {promise}");
+        }
+    }
+
+    #[test]
     fn a_scenario_is_skipped_with_everything_that_is_missing() {
         let contract = systems::load("cordum").unwrap().contract;
         let deployment = contract.deployment(None).unwrap();

@@ -37,6 +37,8 @@ pub enum Inapplicable {
     /// Some streams may keep their quorum while most servers are down.
     StreamsNotOnEveryServer,
 
+    /// Pods have to move to another worker node, and the cluster has only one.
+    OneNode,
     /// The nodes are not in two zones or more, of which one has several nodes.
     TooFewZones,
     /// The pod runs on a node that must not be disturbed.

@@ -71,6 +71,12 @@ pub fn needs(planned: &[Planned], deployment: Deployment<'_>) -> BTreeSet<Capabi
     applying.flat_map(|planned| planned.scenario.info().needs).copied().collect()
 }
 
+/// Why a scenario cannot run on this many worker nodes; `None` if it can.
+pub fn too_few_nodes(scenario: &dyn Scenario, deployment: Deployment<'_>, workers: usize) -> Option<SkipReason> {
+    let lacks_one = workers == 1 && scenario.needs_second_node(deployment);
+    lacks_one.then_some(SkipReason::NotApplicable { cause: Inapplicable::OneNode })
+}
+
 /// Why a scenario cannot run on this deployment, including every missing capability; `None` if it can.
 pub fn skip_reason(
     scenario: &dyn Scenario,

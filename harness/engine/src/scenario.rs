@@ -32,6 +32,11 @@ pub trait Scenario: RunBoxed + Send + Sync {
         false
     }
 
+    /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.
+    fn needs_second_node(&self, _deployment: Deployment<'_>) -> bool {
+        false
+    }
+
     /// Whether it runs the contract's migration, whose source overlay is then the default of `--from`.
     fn migrates(&self) -> bool {
         false

@@ -5,7 +5,7 @@ use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::folder::Folder;
 use crate::overload::Processors;
-use crate::plan::{Planned, skip_reason};
+use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
 use crate::retained::{self, Keep};
@@ -22,6 +22,7 @@ use gauntlet_core::manifests::apart::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{CheckResult, Error, Observations, Outcome, Verdict};
+use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
@@ -151,6 +152,8 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let has_zones = planned.scenario.info().cluster == ClusterNeed::Zones;
     // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
+    let of_overlay = options.system.deployment().and_then(|deployment| deployment.overlay.nodes);
+    let given_size = options.workers.or(of_overlay.map(NonZeroU8::get));
     let mut wanted = ClusterSpec {
         id,
         run: options.run.to_string(),
@@ -158,7 +161,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         objects: vec![],
         beforehand: vec![],
         needs: shared.needs.clone(),
-        workers: options.workers.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
+        workers: given_size.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
         images: vec![],
         detached: options.keep != Keep::Never,
         port: 0,
@@ -180,7 +183,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         provider: options.provider.as_ref(),
         release,
         has_zones,
-        has_given_size: options.workers.is_some(),
+        has_given_size: given_size.is_some(),
         run: options.run.as_str(),
         emitter: &shared.emitter,
         collector: &shared.collector,
@@ -286,6 +289,7 @@ fn why_skipped(shared: &Shared, planned: &Planned, cluster: &dyn Cluster) -> Opt
     let deployment = shared.options.system.deployment()?;
     let lack = |capability| cluster.missing_reason(capability);
     skip_reason(planned.scenario, deployment, &cluster.capabilities(), lack, shared.options.provider.name())
+        .or_else(|| too_few_nodes(planned.scenario, deployment, cluster.workers().len()))
 }
 
 /// Why a scenario was aborted.

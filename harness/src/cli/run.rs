@@ -106,7 +106,7 @@ pub struct RunArgs {
     #[command(flatten)]
     pub cluster: ClusterArgs,
 
-    /// Number of worker nodes of each cluster (default: 3, or more if pods must not share a node)
+    /// Number of worker nodes of each cluster (default: the overlay's `nodes`, or else 3, or more if pods must not share a node)
     #[arg(long, value_parser = |text: &str| super::whole::<u8>(text, 1, 50), value_name = "N", hide_short_help = true, help_heading = CLUSTER)]
     pub nodes: Option<u8>,
 

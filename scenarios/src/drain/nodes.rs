@@ -42,6 +42,10 @@ impl Scenario for DrainNodes {
         false
     }
 
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+        true
+    }
+
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };

@@ -53,6 +53,10 @@ impl Scenario for DrainQuorum {
         Ok(())
     }
 
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+        true
+    }
+
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let drain = ctx.deployment().contract.objectives.drain.as_ref();
         let drain = drain.ok_or_else(|| Error::harness("nothing is promised about draining"))?;

@@ -65,6 +65,10 @@ impl Scenario for NodeLoss {
         self.outage != Outage::Stop
     }
 
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+        true
+    }
+
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
         let node = hardest(ctx, &nodes)

@@ -124,6 +124,10 @@ impl Scenario for Failover {
         self.loss == Loss::Node
     }
 
+    fn needs_second_node(&self, _: Deployment<'_>) -> bool {
+        matches!(self.loss, Loss::Node)
+    }
+
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let terms = terms(ctx.deployment()).ok_or_else(|| Error::harness("no PostgreSQL with replicas"))?;
         let members = Members::of(ctx, terms.store)?;

@@ -14,6 +14,7 @@ use crate::workload::{checks, start_asking};
 use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::procedure::RunValue;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
@@ -46,6 +47,10 @@ impl Scenario for ProceduresPrinted {
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let has_one = deployment.procedures().next().is_some();
         has_one.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Procedures })
+    }
+
+    fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
+        deployment.procedures().any(|procedure| procedure.needs(RunValue::Node))
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

@@ -22,6 +22,7 @@ overlays:
   staging:
     path: deploy/staging
     rendered: rendered/staging.yaml
+    nodes: 1
 
 promises:
   - id: topology
@@ -98,6 +99,7 @@ promises:
     says: Nodes are drained, upgraded and brought back one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
     expectations: [kubernetes.drains]
+    overlays: [production, printed, canary]
   - id: troubleshooting.resources
     says: Pods for which no node has enough resources are stuck in Pending
     reference: kosmos.md, Troubleshooting, Common Issues
@@ -116,6 +118,7 @@ promises:
   - id: nodes
     says: Three nodes with 4 CPUs, 8 GB and 100 GB each run the control plane and everything else
     reference: kosmos.md, Cluster Topology, Node Specifications
+    overlays: [production, printed, canary]
   - id: etcd.backup
     says: Snapshots of etcd are taken, and a cluster is restored from one
     # With servers in place of those within K3s.
@@ -664,13 +667,15 @@ limits:
     default: {cpuRequest: 100m, cpuLimit: 500m, memoryRequest: 128Mi, memoryLimit: 512Mi}
     promise: limits
 
-# Nodes depend on the installation: this only checks that everything fits on three of this size.
-nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes}
+# Nodes depend on the installation: this only checks that everything fits on three of this size. The document gives no size for
+# the node of staging.
+nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary]}
 
 # Findings of FINDINGS.md.
 accepted:
   - promise: nodes
     check: deployment.conformance/volumes
+    overlays: [production, printed, canary]
     reason: MinIO's claim of 100Gi is larger than the disk of any node (finding 15)
     link: FINDINGS.md#finding-15
   - promise: scaling

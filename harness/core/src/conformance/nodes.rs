@@ -39,8 +39,8 @@ impl Capacity {
 }
 
 fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
-    let (each, count) =
-        (Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) }, promised.count.value);
+    let each = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
+    let count = context.deployment.overlay.nodes.map_or(promised.count.value, |nodes| u32::from(nodes.get()));
     let mut pods = Vec::new();
     for workload in context.manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let replicas = if workload.kind == "DaemonSet" { u64::from(count) } else { workload.initial_replicas() };

@@ -135,6 +135,10 @@ pub struct Overlay {
     /// A caveat for every result from this overlay, such as that it stands in for something else.
     #[serde(default)]
     pub remark: Option<String>,
+    /// The number of worker nodes that it is meant for. Clusters created for a run have that many, unless `--nodes` is
+    /// given.
+    #[serde(default)]
+    pub nodes: Option<std::num::NonZeroU8>,
     /// Used when `--overlay` is not given. Exactly one overlay must set it.
     #[serde(default)]
     pub default: bool,

@@ -70,6 +70,7 @@ pub struct Limits {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Nodes {
+    /// For overlays without a number of their own.
     pub count: Located<u32>,
     pub cpu: Located<String>,
     pub memory: Located<String>,

@@ -37,6 +37,7 @@ pub fn inapplicable(cause: &Inapplicable) -> String {
         Inapplicable::StreamsNotOnEveryServer => {
             "not every server has every stream, so some streams may keep their quorum".to_owned()
         }
+        Inapplicable::OneNode => "the cluster has one worker node, so its pods have no other to move to".to_owned(),
         Inapplicable::TooFewZones => {
             "the nodes are not in two zones or more, of which one has several nodes".to_owned()
         }
@@ -140,6 +141,7 @@ mod tests {
                 "the contract has 2 endpoints of config, so not all 3 members can be queried",
             ),
             (Inapplicable::TooFewStreamReplicas { replicas: 2 }, "streams with 2 replicas cannot survive losing one"),
+            (Inapplicable::OneNode, "the cluster has one worker node, so its pods have no other to move to"),
             (Inapplicable::ProtectedNode { pod: "db-0".to_owned() }, "db-0 runs on a node that must not be disturbed"),
             (Inapplicable::Recorded("as it was recorded".to_owned()), "as it was recorded"),
         ] {
