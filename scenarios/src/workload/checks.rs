@@ -425,7 +425,9 @@ pub fn services_served(
     for endpoint in ctx.endpoints.iter() {
         let group = OperationGroup::Service(endpoint.name.clone());
         let objective = ctx.deployment().serving(endpoint);
-        let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::SERVES.id, |it| it.as_str());
+        let rollout = objective.and_then(|it| it.rollout_limit(situation));
+        let promise = rollout.map(|it| &it.promise).or(objective.and_then(|it| it.promise.as_ref()));
+        let promise = promise.map_or(expectation::SERVES.id, |it| it.as_str());
         let check = |name| {
             let check = ctx.check(name, promise).when(situation.clone());
             check.about(Subject::client(&endpoint.name))
@@ -443,7 +445,8 @@ pub fn services_served(
         }
         let limits = objective.map(|objective| objective.limits(situation.is_planned())).unwrap_or_default();
         let expected = (endpoint.replicas > 1 && situation.is_planned()).then(|| Percent(may_fail(&stores, endpoint)));
-        let limits = RequestLimits { errors_at_most: limits.errors_at_most.or(expected), ..limits };
+        let errors_at_most = rollout.map(|it| it.errors_at_most).or(limits.errors_at_most).or(expected);
+        let limits = RequestLimits { errors_at_most, ..limits };
         requests_served(ctx, histories, endpoint, (limits, window), check);
         measure_reopened(ctx, histories, endpoint, window);
         let is_judged = endpoint.replicas > 1 || objective.is_some_and(|it| it.unavailable_at_most.is_some());

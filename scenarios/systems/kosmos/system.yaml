@@ -83,7 +83,7 @@ promises:
     enforcedBy: Traefik
     overlays: [production, printed, canary]
   - id: rolling.update
-    says: An update of Zeus starts one new pod at a time and stops none before that is ready
+    says: An update of Zeus starts one new pod at a time and stops none before that is ready, so that no request fails
     reference: kosmos.md, Deployment Strategies, Rolling Update
     overlays: [production, printed, staging]
   - id: canary
@@ -456,6 +456,26 @@ pipelines:
     doneState: succeeded
     doneWithin: 30s
     overlays: [production, staging]
+
+# `maxUnavailable: 0`. Of drains and failures the document promises nothing.
+endpoints:
+  - name: zeus-orchestrator
+    rollouts: {errorsAtMost: 0%, promise: rolling.update}
+    overlays: [production, printed, staging]
+
+# Step 3, which installs K3s, is left out: it needs a shell on the node. `drain.nodes` goes through all nodes.
+procedures:
+  - says: Upgrade Procedure
+    commands:
+      - kubectl cordon node-1
+      - kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data
+      - kubectl get nodes
+      - kubectl uncordon node-1
+    values: {node-1: node}
+    expect: drained
+    within: 2m
+    promise: upgrade
+    overlays: [production, printed, canary]
 
 # Assertions that fit no other table.
 objects:

@@ -89,6 +89,8 @@ impl Deployment<'_> {
     fn of_objectives(&self) -> Vec<Judged<'_>> {
         let objectives = &self.contract.objectives;
         let endpoints = self.endpoints().map(|it| (it.promise.as_ref(), "deployment.ready"));
+        let rollouts = self.endpoints().filter_map(|it| it.rollouts.as_ref());
+        let rollouts = rollouts.map(|it| (Some(&it.promise), "release.restart"));
         let pipelines = self.pipelines().map(|it| (it.promise.as_ref(), "worker.loss"));
         let quorums = self.quorums().map(|it| (Some(&it.promise), "drain.quorum"));
         let drain = objectives.drain.iter().map(|it| (Some(&it.promise), "drain.quorum"));
@@ -101,7 +103,7 @@ impl Deployment<'_> {
             let store = self.store(&it.store.value)?;
             Some((Some(&it.promise), judges_of_store(&store.kind).0))
         });
-        let judged = endpoints.chain(pipelines).chain(quorums).chain(drain);
+        let judged = endpoints.chain(rollouts).chain(pipelines).chain(quorums).chain(drain);
         judged.chain(jobs).chain(failovers).chain(consensus).collect()
     }
 }

@@ -2,6 +2,7 @@
 
 use super::model::{Only, Ref};
 use super::store::SecretKey;
+use crate::check::Situation;
 use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use serde::de::Error as _;
@@ -109,6 +110,9 @@ pub struct Serving {
     /// Separate limits for unplanned disruptions: loss of pods, nodes or the API server.
     #[serde(default)]
     pub unplanned: RequestLimits,
+    /// A separate limit for rolling restarts and upgrades.
+    #[serde(default)]
+    pub rollouts: Option<RolloutLimit>,
     /// Without it, the entry counts for the default [expectation](crate::expectation::SERVES).
     #[serde(default)]
     pub promise: Option<Ref>,
@@ -125,7 +129,21 @@ pub struct RequestLimits {
     pub p99: Option<HumanDuration>,
 }
 
+/// What is promised of a Service while its pods are replaced by a rolling update.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct RolloutLimit {
+    pub errors_at_most: Percent,
+    /// All checks of the Service during a rollout count for it.
+    pub promise: Ref,
+}
+
 impl Serving {
+    /// The limit for rollouts, if there is one and this situation is a rollout.
+    pub fn rollout_limit(&self, situation: &Situation) -> Option<&RolloutLimit> {
+        self.rollouts.as_ref().filter(|_| matches!(situation, Situation::Restarted | Situation::Upgraded))
+    }
+
     /// The limits for planned disruptions (restarts, releases, drains) or for unplanned ones.
     pub fn limits(&self, is_planned: bool) -> RequestLimits {
         let own = if is_planned { RequestLimits::default() } else { self.unplanned };

@@ -133,6 +133,7 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.volumes.iter().map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))
+        .chain(c.endpoints.iter().filter_map(|x| x.rollouts.as_ref()).map(|x| &x.promise))
         .chain(c.objectives.failover.iter().map(|x| &x.promise))
         .chain(c.objectives.consensus.iter().map(|x| &x.promise))
         .chain(c.objectives.drain.iter().map(|x| &x.promise))

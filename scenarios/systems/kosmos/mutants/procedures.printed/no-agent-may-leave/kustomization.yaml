@@ -1,0 +1,11 @@
+# A budget for all agents allows no eviction: the printed `kubectl drain` never ends.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: no-agent-may-leave
+  annotations:
+    gauntlet.test/breaks: upgrade
+    gauntlet.test/check: procedures.printed/command-works
+resources:
+  - ../../../deploy/production
+  - budget.yaml
