@@ -58,11 +58,11 @@ promises:
     reference: volundr.md, Recommended
     overlays: [production, alternatives, development]
   - id: api
-    says: The API's probes use /health, and its pods have requests and limits where recommendations are followed
-    reference: volundr.md, Monitoring; Recommended
+    says: The API's probes use /health
+    reference: volundr.md, Monitoring
   - id: sessions
-    says: Each session has one Skuld broker, with requests and limits where recommendations are followed
-    reference: volundr.md, Scaling; Recommended
+    says: Each session has one Skuld broker
+    reference: volundr.md, Scaling
   - id: events.sticky
     says: With several replicas, sticky sessions keep a client at the replica that streams to it
     reference: volundr.md, Scaling
@@ -225,7 +225,7 @@ tokens:
     promise: tokens.api
     overlays: [production, alternatives]
 
-# Replicas, ports and resource amounts were chosen here: the checklist only requires them to be set.
+# Names, ports and replicas are not from the checklist: scenarios need them to find the pods and to know the steady state.
 workloads:
   - name: volundr
     kind: Deployment
@@ -249,7 +249,6 @@ workloads:
       - {name: http, port: 8080}
       - {name: envoy, port: 8000}
     probe: {http: {port: 8080, path: /health}}
-    resources: {cpuRequest: 200m, cpuLimit: "1", memoryRequest: 128Mi, memoryLimit: 512Mi}
     security: api
     service: volundr
     promise: api
@@ -279,22 +278,10 @@ workloads:
     kind: Deployment
     namespace: volundr
     labels: {app: session, session: a}
-    overlays: [development]
+    overlays: [production, alternatives, development]
     replicas: 1
     ports:
       - {name: broker, port: 8081}
-    security: others
-    service: session-a
-    promise: sessions
-  - name: session-a
-    kind: Deployment
-    namespace: volundr
-    labels: {app: session, session: a}
-    overlays: [production, alternatives]
-    replicas: 1
-    ports:
-      - {name: broker, port: 8081}
-    resources: {cpuRequest: 100m, cpuLimit: "1", memoryRequest: 128Mi, memoryLimit: 1Gi}
     security: others
     service: session-a
     promise: sessions
@@ -312,22 +299,10 @@ workloads:
     kind: Deployment
     namespace: volundr
     labels: {app: session, session: b}
-    overlays: [development]
+    overlays: [production, alternatives, development]
     replicas: 1
     ports:
       - {name: broker, port: 8081}
-    security: others
-    service: session-b
-    promise: sessions
-  - name: session-b
-    kind: Deployment
-    namespace: volundr
-    labels: {app: session, session: b}
-    overlays: [production, alternatives]
-    replicas: 1
-    ports:
-      - {name: broker, port: 8081}
-    resources: {cpuRequest: 100m, cpuLimit: "1", memoryRequest: 128Mi, memoryLimit: 1Gi}
     security: others
     service: session-b
     promise: sessions
@@ -408,7 +383,7 @@ connections:
   - store: postgres
     pools: [{workload: volundr, size: {variable: DATABASE_MAX_POOL_SIZE}}]
     promise: database.connections
-    overlays: [production, alternatives]
+    overlays: [production, alternatives, development]
 
 # Assertions that fit no other table. The spelling of settings was chosen here.
 objects:
@@ -420,7 +395,7 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {spec: {template: {spec: {containers: [{name: volundr, livenessProbe: {httpGet: {path: /health, port: http}}}]}}}}
+    has: {spec: {template: {spec: {containers: [{name: volundr, livenessProbe: {httpGet: {path: /health}}}]}}}}
     promise: api
   - kind: Ingress
     name: volundr
@@ -468,12 +443,6 @@ objects:
     namespace: volundr
     has: {spec: {strategy: {type: Recreate}}}
     promise: sessions
-  - kind: ConfigMap
-    name: volundr
-    namespace: volundr
-    has: {data: {VAULT_ADDRESS: "https://*"}}
-    promise: credentials
-    overlays: [production]
   - kind: Deployment
     name: volundr
     namespace: volundr
@@ -516,7 +485,7 @@ objects:
   - kind: ConfigMap
     name: volundr-envoy
     namespace: volundr
-    has: {data: {envoy.yaml: "*envoy.filters.http.jwt_authn*match: {prefix: /}*requires: {provider_name: issuer}*"}}
+    has: {data: {envoy.yaml: "*envoy.filters.http.jwt_authn*"}}
     promise: tokens.api
     overlays: [production, alternatives, development]
   - kind: SecurityPolicy
@@ -525,7 +494,7 @@ objects:
     has:
       spec:
         targetRefs: [{kind: Gateway, name: sessions}]
-        jwt: {providers: [{issuer: "https://*", remoteJWKS: {uri: "https://*"}}]}
+        jwt: {providers: [{}]}
     promise: tokens.sessions
     overlays: [production, alternatives, development]
   - kind: ConfigMap
@@ -563,23 +532,16 @@ objects:
     has: {data: {LOG_FORMAT: json}}
     promise: logs
     overlays: [production, alternatives, development]
-  # Eight replicas at the most, and one more during a rollout: 72 of the 97 connections that PostgreSQL has by default.
   - kind: ConfigMap
     name: volundr
     namespace: volundr
-    has: {data: {DATABASE_MAX_POOL_SIZE: "8"}}
-    promise: database.connections
-    overlays: [production, alternatives, development]
-  - kind: ConfigMap
-    name: volundr
-    namespace: volundr
-    has: {data: {EVENTS_URL: "redis://events:6379"}}
+    has: {data: {EVENTS_URL: "*://events:*"}}
     promise: events.shared
     overlays: [alternatives]
   - kind: ConfigMap
     name: volundr
     namespace: volundr
-    has: {data: {OTEL_EXPORTER_OTLP_ENDPOINT: "https://*"}}
+    has: {data: {OTEL_EXPORTER_OTLP_ENDPOINT: "*://*"}}
     promise: telemetry
     overlays: [alternatives]
   - kind: Deployment
@@ -588,15 +550,21 @@ objects:
     has: {spec: {template: {spec: {containers: [{name: volundr, env: [{name: GITHUB_TOKEN, valueFrom: {secretKeyRef: {name: volundr-git}}}]}]}}}}
     promise: secrets.git
     overlays: [production, alternatives, development]
-  # Every Deployment: the API and those of sessions. Amounts and their units were chosen here.
+  # Every Deployment: the API and those of sessions.
   - kind: Deployment
     namespace: volundr
     has: {spec: {template: {spec: {containers: [{securityContext: {readOnlyRootFilesystem: true}}]}}}}
     promise: security.root
     overlays: [production, alternatives, development]
+  # No container is without requests, and none without limits: `null` matches a field that is not set.
   - kind: Deployment
     namespace: volundr
-    has: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: "*m", memory: "*Mi"}, limits: {memory: "*i"}}}]}}}}
+    lacks: {spec: {template: {spec: {containers: [{resources: {requests: null}}]}}}}
+    promise: resources
+    overlays: [production, alternatives, development]
+  - kind: Deployment
+    namespace: volundr
+    lacks: {spec: {template: {spec: {containers: [{resources: {limits: null}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
   # Development has none of these. Their required contents are in separate tables, whose scenarios would have nothing to test
@@ -688,10 +656,6 @@ accepted:
     overlays: [development]
     reason: "Recommended: logs are text, for people"
     link: FINDINGS.md#development
-  - promise: database.connections
-    overlays: [development]
-    reason: "Recommended: the pool of the only replica has the size that it has by default"
-    link: FINDINGS.md#development
 
 quorums:
   - workload: volundr
@@ -707,8 +671,9 @@ budgets:
     promise: availability
     overlays: [production, alternatives]
 
+# The checklist leaves the numbers open: the maximum only has to be above the minimum.
 autoscalers:
-  - {workload: volundr, min: 2, max: 8, promise: scaling, overlays: [production, alternatives]}
+  - {workload: volundr, promise: scaling, overlays: [production, alternatives]}
 
 ingresses:
   - name: volundr

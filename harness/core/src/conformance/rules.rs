@@ -61,8 +61,16 @@ fn of_autoscaler(context: &Context<'_>, promised: &Autoscaler) -> Comparison {
     let mut comparison = Comparison::default();
     let kind = context.deployment.workload(name).map_or("Deployment", |workload| workload.kind.as_str());
     comparison.equal("scaleTargetRef.kind", kind, found["scaleTargetRef"]["kind"].as_str());
-    comparison.number("minReplicas", u64::from(promised.min.value), found["minReplicas"].as_u64().or(Some(1)));
-    comparison.number("maxReplicas", u64::from(promised.max), found["maxReplicas"].as_u64());
+    let (min, max) = (found["minReplicas"].as_u64().unwrap_or(1), found["maxReplicas"].as_u64());
+    if let Some(expected) = &promised.min {
+        comparison.number("minReplicas", u64::from(expected.value), Some(min));
+    }
+    if let Some(expected) = promised.max {
+        comparison.number("maxReplicas", u64::from(expected), max);
+    } else {
+        let stated = PropertyValue::or_absent(max.map(|max| max.to_string()));
+        comparison.expect("maxReplicas", max.is_some_and(|max| max > min), format!("> {min}"), stated);
+    }
     for (resource, percent) in [("cpu", promised.cpu_percent), ("memory", promised.memory_percent)] {
         let Some(percent) = percent else { continue };
         let mut metrics = list(found, "metrics").map(|metric| &metric["resource"]);

@@ -86,8 +86,12 @@ pub struct Nodes {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Autoscaler {
     pub workload: Ref,
-    pub min: Located<u32>,
-    pub max: u32,
+    /// Without it, any minimum.
+    #[serde(default)]
+    pub min: Option<Located<u32>>,
+    /// Without it, any maximum above the minimum.
+    #[serde(default)]
+    pub max: Option<u32>,
     /// Percent of the request.
     #[serde(default)]
     pub cpu_percent: Option<u32>,

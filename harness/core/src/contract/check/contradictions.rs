@@ -236,9 +236,9 @@ fn has_port(workload: &Workload, port: u16) -> bool {
 
 fn autoscalers(findings: &mut Findings<'_>) {
     for scaler in &findings.contract.autoscalers {
-        if scaler.min.value > scaler.max {
-            let message = format!("`{}` scales from {} up to {}", scaler.workload.value, scaler.min.value, scaler.max);
-            findings.add(&scaler.min, message);
+        let (Some(min), Some(max)) = (&scaler.min, scaler.max) else { continue };
+        if min.value > max {
+            findings.add(min, format!("`{}` scales from {} up to {max}", scaler.workload.value, min.value));
         }
     }
 }

@@ -10,3 +10,4 @@ data:
   SECRET_INJECTION: memory
   CORS_ORIGINS: "*"
   LOG_FORMAT: text
+  DATABASE_MAX_POOL_SIZE: "20"

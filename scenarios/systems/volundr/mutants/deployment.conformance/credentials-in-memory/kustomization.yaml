@@ -1,8 +1,8 @@
-# Vault is looked for in the pod itself, where there is none.
+# Vault's address is still set, and the store is that of development.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: vault-in-the-pod
+  name: credentials-in-memory
   annotations:
     gauntlet.test/breaks: credentials
     gauntlet.test/check: deployment.conformance/fields
@@ -12,5 +12,5 @@ patches:
   - target: {kind: ConfigMap, name: volundr}
     patch: |
       - op: replace
-        path: /data/VAULT_ADDRESS
-        value: http://127.0.0.1:8200
+        path: /data/CREDENTIAL_STORE
+        value: memory

@@ -1,17 +1,16 @@
-# Each replica has as many connections as the database has for all.
+# The pool of the only replica fits the database, but not twice, as during a rollout.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
   name: pool-for-one-replica
   annotations:
     gauntlet.test/breaks: database.connections
-    gauntlet.test/check: deployment.conformance/fields
+    gauntlet.test/check: postgres.connections/connections-suffice
+    gauntlet.test/overlay: development
 resources:
-  - ../../../deploy/production
+  - ../../../deploy/development
 patches:
-  - target:
-      kind: ConfigMap
-      name: volundr
+  - target: {kind: ConfigMap, name: volundr}
     patch: |
       - op: replace
         path: /data/DATABASE_MAX_POOL_SIZE

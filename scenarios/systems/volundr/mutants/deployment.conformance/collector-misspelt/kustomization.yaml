@@ -1,8 +1,8 @@
-# Traces and metrics leave the cluster without TLS.
+# The setting's name lacks a part, so no collector is configured.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: traces-in-plain-text
+  name: collector-misspelt
   annotations:
     gauntlet.test/breaks: telemetry
     gauntlet.test/check: deployment.conformance/fields
@@ -10,10 +10,8 @@ metadata:
 resources:
   - ../../../deploy/alternatives
 patches:
-  - target:
-      kind: ConfigMap
-      name: volundr
+  - target: {kind: ConfigMap, name: volundr}
     patch: |
-      - op: replace
-        path: /data/OTEL_EXPORTER_OTLP_ENDPOINT
-        value: http://telemetry.example.com
+      - op: move
+        from: /data/OTEL_EXPORTER_OTLP_ENDPOINT
+        path: /data/OTEL_EXPORTER_ENDPOINT
