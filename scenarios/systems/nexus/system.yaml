@@ -1,5 +1,5 @@
-# What the Nexus Runtime's deployment document promises, as data. It began as what `gauntlet init` proposed from
-# deploy/base; each entry was then held against the document, and what that does not say was taken out.
+# What the Nexus Runtime's deployment document promises, as data. Every entry follows from the document's words. Only the label
+# of the pods and the name JWT_SECRET, which it omits, were chosen here.
 name: nexus
 title: Nexus Runtime
 document: nexus.md
@@ -152,6 +152,10 @@ ingresses:
     routes:
       - {path: /, workload: nexus-runtime, port: 3000, slowResponses: true}
       - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
+    # The document has no amounts.
+    annotations:
+      nginx.ingress.kubernetes.io/proxy-read-timeout: "*"
+      nginx.ingress.kubernetes.io/proxy-send-timeout: "*"
     promise: ingress
 
 monitoring:
@@ -179,11 +183,6 @@ objects:
     namespace: nexus-runtime
     lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: "100%"}}}}
     promise: updates
-  - kind: ConfigMap
-    name: nexus-runtime-config
-    namespace: nexus-runtime
-    has: {data: {CACHE_DIR: "/*"}}
-    promise: settings
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
@@ -212,14 +211,12 @@ objects:
     exactly:
       spec:
         policyTypes: [Ingress, Egress]
+        # The document names no labels: `network.matrix` tests which namespaces and pods the rules select.
         ingress:
-          - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}]
-            ports: [{port: 3000}, {port: 3001}]
-          - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
-            ports: [{port: 3000}]
+          - ports: [{port: 3000}, {port: 3001}]
+          - ports: [{port: 3000}]
         egress:
-          - to: [{podSelector: {matchLabels: {k8s-app: kube-dns}}}]
-            ports: [{protocol: UDP, port: 53}]
+          - ports: [{protocol: UDP, port: 53}]
           - to: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}}]
             ports: [{port: 80}, {port: 443}]
     promise: network
@@ -236,9 +233,7 @@ objects:
   - kind: Ingress
     name: nexus-runtime
     namespace: nexus-runtime
-    has:
-      metadata: {annotations: {nginx.ingress.kubernetes.io/proxy-send-timeout: "*00"}}
-      spec: {rules: [{http: {paths: [{path: /, pathType: Prefix}]}}]}
+    lacks: {spec: {rules: [{http: {paths: [{path: /, pathType: Exact}]}}]}}
     promise: ingress
   - kind: Deployment
     name: nexus-runtime
@@ -251,7 +246,6 @@ objects:
     has:
       metadata:
         annotations:
-          nginx.ingress.kubernetes.io/proxy-read-timeout: "*00"
           nginx.ingress.kubernetes.io/websocket-services: nexus-runtime
       spec: {ingressClassName: nginx}
     promise: ingress

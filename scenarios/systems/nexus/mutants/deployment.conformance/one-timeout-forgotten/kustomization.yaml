@@ -5,7 +5,7 @@ metadata:
   name: one-timeout-forgotten
   annotations:
     gauntlet.test/breaks: ingress
-    gauntlet.test/check: deployment.conformance/fields
+    gauntlet.test/check: deployment.conformance/ingress
 resources:
   - ../../../deploy/base
 patches:

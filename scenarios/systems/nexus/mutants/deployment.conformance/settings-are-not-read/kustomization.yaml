@@ -1,15 +1,15 @@
-# The setting for the cache's directory is missing from the ConfigMap.
+# The ConfigMap is deployed, and no container gets its values.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: cache-without-directory
+  name: settings-are-not-read
   annotations:
     gauntlet.test/breaks: settings
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base
 patches:
-  - target: {kind: ConfigMap, name: nexus-runtime-config}
+  - target: {kind: Deployment, name: nexus-runtime}
     patch: |
       - op: remove
-        path: /data/CACHE_DIR
+        path: /spec/template/spec/containers/0/envFrom
