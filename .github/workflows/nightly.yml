@@ -24,6 +24,45 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test -p scenarios --test e2e -- --include-ignored 'parts::'
+  # Every overlay as a whole, on embedded clusters. harness/tests/workflows.rs lists those that are meant to fail.
+  overlays:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {system: cordum, overlay: base}
+          - {system: cordum, overlay: helm}
+          - {system: cordum, overlay: local}
+          - {system: cordum, overlay: production}
+          - {system: gorax, overlay: development}
+          - {system: gorax, overlay: production}
+          - {system: gorax, overlay: staging}
+          - {system: guestbook, overlay: production}
+          - {system: kosmos, overlay: canary}
+          - {system: kosmos, overlay: production}
+          - {system: kosmos, overlay: staging}
+          - {system: kosmos-control-plane, overlay: etcd}
+          - {system: ledger, overlay: production}
+          - {system: ledger, overlay: single}
+          - {system: nexus, overlay: base}
+          - {system: volundr, overlay: alternatives}
+          - {system: volundr, overlay: development}
+          - {system: volundr, overlay: production}
+          - {system: volundr, overlay: required}
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo build --locked --package gauntlet
+      - run: sudo target/debug/gauntlet run ${{ matrix.system }} --overlay ${{ matrix.overlay }} --report gauntlet-reports
+      - if: always()
+        run: sudo chown --recursive "$USER" gauntlet-reports
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
+          path: gauntlet-reports
+          if-no-files-found: warn
   # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets, and
   # scenarios with faults as an ordinary user.
   slow-tests:
@@ -83,6 +122,7 @@ jobs:
           - {system: cordum, kubernetes: "1.36", kind-config: three-control-planes}
           - {system: gorax, kubernetes: "1.36", kind-config: cluster}
           - {system: kosmos, kubernetes: "1.36", kind-config: cluster}
+          - {system: kosmos-control-plane, kubernetes: "1.36", kind-config: three-control-planes}
           - {system: nexus, kubernetes: "1.36", kind-config: cluster}
           - {system: volundr, kubernetes: "1.36", kind-config: cluster}
     steps:

@@ -240,3 +240,23 @@ fn every_night_all_bundled_systems_are_audited() {
     let audited: BTreeSet<String> = audited.iter().map(|it| it.as_str().unwrap().to_owned()).collect();
     assert_eq!(audited, gauntlet_systems::names().unwrap().into_iter().collect());
 }
+
+/// Overlays that follow their document to the letter and are meant to fail, with the reason.
+const FAILING_OVERLAYS: [(&str, &str); 2] = [
+    ("guestbook/tutorial", "it has the findings 1 to 5, such as a Redis without a volume"),
+    ("kosmos/printed", "its policies block DNS, scrapes and the route; scenarios/tests/e2e.rs asserts that"),
+];
+
+#[test]
+fn every_night_all_bundled_overlays_are_run() {
+    let workflow = parsed(NIGHTLY);
+    let matrix = workflow["jobs"]["overlays"]["strategy"]["matrix"]["include"].as_array().expect("a list");
+    let name = |it: &Value| format!("{}/{}", it["system"].as_str().unwrap(), it["overlay"].as_str().unwrap());
+    let listed: BTreeSet<String> = matrix.iter().map(name).collect();
+    let mut bundled = BTreeSet::new();
+    for system in gauntlet_systems::names().unwrap() {
+        let contract = gauntlet_systems::load(&system).unwrap().contract;
+        bundled.extend(contract.overlays.keys().map(|overlay| format!("{system}/{overlay}")));
+    }
+    assert_eq!(listed, without(bundled, &FAILING_OVERLAYS.map(|(overlay, _)| overlay)));
+}

@@ -12,7 +12,7 @@ use gauntlet_core::digest::Expected;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Error, Observations, RunId, Seed, Verdict};
+use gauntlet_core::{Capability, Error, Finding, Observations, RunId, Seed, Verdict};
 use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
 use gauntlet_engine::plan::Planned;
@@ -86,7 +86,8 @@ fn main() -> std::process::ExitCode {
         selected += usize::from(!arguments.is_filtered_out(&trial) && !arguments.is_ignored(&trial));
         trial
     });
-    let of_scenarios = trials().into_iter().map(|trial| {
+    let printed = Trial::test("kosmos/printed::network.matrix::breaks_as_its_findings_say", printed_policies);
+    let of_scenarios = trials().into_iter().chain([printed]).map(|trial| {
         let ignored = !runs_by_default(trial.name(), is_filtered);
         trial.with_ignored_flag(ignored || unable.is_some())
     });
@@ -254,6 +255,27 @@ fn trials() -> Vec<Trial> {
         }
     }
     trials
+}
+
+/// The policies of KOSMOS as printed select by labels that no namespace has: they block the connections of its findings
+/// 2 to 4, and no others.
+fn printed_policies() -> Result<(), Failed> {
+    let case = Case { system: "kosmos".to_owned(), overlay: "printed".to_owned(), mutant: None };
+    let matrix = scenario("network.matrix").ok_or("there is no scenario network.matrix")?;
+    let results = results_of(case, &[matrix], Arc::new(Embedded::default()))?;
+    let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
+    let mut blocked = BTreeSet::new();
+    for result in observations.checks.iter().filter(|result| result.is_broken()) {
+        if let Finding::Reachability { unexpected, .. } = &result.finding {
+            blocked.extend(unexpected.iter().map(|cell| (cell.from.as_str(), cell.port)));
+        }
+    }
+    let expected =
+        [("postgres", 53), ("dragonfly", 53), ("nats", 53), ("minio", 53), ("prometheus", 8000), ("traefik", 8000)];
+    match verdict.word() == "failed" && blocked == BTreeSet::from(expected) {
+        true => Ok(()),
+        false => Err(format!("expected {expected:?}, got {blocked:?}\n{}", explained(&verdict, &observations)).into()),
+    }
 }
 
 /// What is deployed in a test.
