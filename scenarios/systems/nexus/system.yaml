@@ -1,5 +1,5 @@
-# What the Nexus Runtime's deployment document promises, as data. Every entry follows from the document's words. Only the label
-# of the pods and the name JWT_SECRET, which it omits, were chosen here.
+# What the Nexus Runtime's deployment document promises, as data. Every entry follows from the document's words. The label of the
+# pods, the name JWT_SECRET and the time limits, which it omits, were chosen here.
 name: nexus
 title: Nexus Runtime
 document: nexus.md
