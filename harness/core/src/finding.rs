@@ -286,6 +286,8 @@ pub enum Finding {
     Replaced {
         pods: Vec<String>,
     },
+    /// What became of the jobs that a fault interrupted.
+    InterruptedJobs(crate::checkers::job_runs::InterruptedJobs),
     /// All pods of a workload are in this one zone.
     OneZone {
         zone: String,

@@ -52,6 +52,7 @@ names! {
     HTTPS_REDIRECT = "https-redirect",
     INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported",
     INTACT_BACKUP_RESTORES = "intact-backup-restores",
+    INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated",
     JOB_ENDS = "job-ends",
     JOBS_DONE = "jobs-done",
     JOBS_END_ONCE = "jobs-end-once",

@@ -1,23 +1,28 @@
 //! `worker.loss`: the workers that process clients' jobs are killed under load, several times. No job may be lost,
-//! finish twice or be rerun needlessly.
+//! finish twice or be rerun needlessly, and the history must show that a run was interrupted and repeated.
 
-use crate::workload::{Load, checks, start_load};
+use crate::workload::{Fleet, Load, checks, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checkers::job_runs::InterruptedJobs;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, expectation, names};
+use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// Number of kills. Jobs are short, so a single kill may not interrupt one.
+/// Number of kills in a series. Jobs are short, so a single kill may not interrupt one.
 const LOSSES: usize = 3;
+
+/// The most series of kills. Only the history at the end of a series shows whether it interrupted a run.
+const SERIES: usize = 3;
 
 /// Successful operations per job client that show that processing has resumed.
 const AT_WORK: u64 = 50;
@@ -46,32 +51,63 @@ impl Scenario for WorkerLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let deployment = ctx.deployment();
         let pipeline = subject(deployment).ok_or_else(|| Error::harness("there are no workers"))?;
-        let workers: Vec<&Workload> =
-            pipeline.workers.iter().filter_map(|it| deployment.workload(it.as_str())).collect();
+        let client = pipeline.name.value.as_str();
         let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
-        let within = deployment.contract.steady_state.within.0;
-        let (control, fleet) = start_load(ctx, Load::every_ms(20)).await?;
-        let mut faults = vec![];
-        for _ in 0..LOSSES {
-            let snapshot = ctx.view().snapshot();
-            let victims = workers.iter().flat_map(|workload| {
-                let pods = pods_of(workload, &snapshot).into_iter().filter(|pod| is_ready(pod));
-                pods.filter_map(|pod| kill(workload, &pod)).collect::<Vec<HoldContainer>>()
-            });
-            let killed = ctx.with_faults(victims.collect(), &control, async { Ok(()) }).await?;
-            faults.push(killed.map(|it| TimeWindow { from_us: it.injected_us, to_us: it.healed_us }));
-            let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::WorkersKilled);
-            if killed.is_none() || !ctx.check_steady_state(&check, within).await {
+        let promise = deployment.contract.objectives.jobs.as_ref().map_or(promise, |jobs| jobs.promise.as_str());
+        let check = ctx.check(names::INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
+        let load = Load::every_ms(20);
+        let (control, mut fleet) = start_load(ctx, load).await?;
+        let mut interrupted = InterruptedJobs::default();
+        for series in 1..=SERIES {
+            let (faults, is_steady) = kill_workers(ctx, pipeline, &control, &fleet).await?;
+            let histories = fleet.finish().await?;
+            checks::jobs(ctx, &histories, client, faults.clone(), promise);
+            // Without these, the result is already inconclusive.
+            let (Some(faults), Some(history)) = (faults, histories.of(client)) else { return Ok(()) };
+            if !interrupted.add_history(history, &faults, &pipeline.done_state) {
+                ctx.record(check.not_judged(Finding::not_observed(NotObserved::RunsNotReported)));
+                return Ok(());
+            }
+            if !is_steady || !interrupted.needs_more() || series == SERIES {
                 break;
             }
-            fleet.await_service_of(|client| client == pipeline.name.value, AT_WORK, within).await?;
+            ctx.note("no run was interrupted and repeated so far: the workers are killed again");
+            fleet = Fleet::start(ctx, &format!("fault-{}", series + 1), load).await?;
+            fleet.await_service_of(|name| name == client, AT_WORK, deployment.contract.steady_state.within.0).await?;
         }
-        let histories = fleet.finish().await?;
-        // A kill without proof of its effect may still have interrupted jobs.
-        let faults = faults.into_iter().collect::<Option<Vec<TimeWindow>>>();
-        checks::jobs(ctx, &histories, &pipeline.name.value, faults, promise);
+        ctx.record(check.with_outcome(interrupted.outcome(), Finding::InterruptedJobs(interrupted)));
         Ok(())
     }
+}
+
+/// Runs one series of kills. Returns their windows, and whether the system recovered from each. The windows are unknown
+/// after a kill without proof of its effect, which may still have interrupted jobs.
+async fn kill_workers(
+    ctx: &ScenarioContext,
+    pipeline: &Pipeline,
+    control: &Control,
+    fleet: &Fleet<'_>,
+) -> Result<(Option<Vec<TimeWindow>>, bool), Error> {
+    let deployment = ctx.deployment();
+    let workers: Vec<&Workload> = pipeline.workers.iter().filter_map(|it| deployment.workload(it.as_str())).collect();
+    let within = deployment.contract.steady_state.within.0;
+    let mut faults = vec![];
+    for _ in 0..LOSSES {
+        let snapshot = ctx.view().snapshot();
+        let victims = workers.iter().flat_map(|workload| {
+            let pods = pods_of(workload, &snapshot).into_iter().filter(|pod| is_ready(pod));
+            pods.filter_map(|pod| kill(workload, &pod)).collect::<Vec<HoldContainer>>()
+        });
+        let killed = ctx.with_faults(victims.collect(), control, async { Ok(()) }).await?;
+        let Some(killed) = killed else { return Ok((None, false)) };
+        faults.push(TimeWindow { from_us: killed.injected_us, to_us: killed.healed_us });
+        let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::WorkersKilled);
+        if !ctx.check_steady_state(&check, within).await {
+            return Ok((Some(faults), false));
+        }
+        fleet.await_service_of(|client| client == pipeline.name.value, AT_WORK, within).await?;
+    }
+    Ok((Some(faults), true))
 }
 
 /// Kills the container of a pod that does the work.

@@ -4,8 +4,10 @@
 //! released it. It must never run again after its completion was confirmed.
 
 use super::{Anomaly, TimeWindow};
+use crate::check::Outcome;
 use crate::history::{History, JobRun, Observation};
 use crate::item::Item;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
@@ -43,6 +45,78 @@ fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, b
         earlier.iter().any(|run| goes_on(run) && !was_cut_off(run)).then_some((at_us, false))
     };
     runs.iter().enumerate().find_map(rerun)
+}
+
+/// The jobs of which a fault interrupted a run, by what became of them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct InterruptedJobs {
+    /// They ran again and finished.
+    pub repeated: u64,
+    /// They did not run again, and their final state reports a failure.
+    pub failed: u64,
+    /// They did not run again, but their final state reports success.
+    pub skipped: u64,
+    /// They have no final state.
+    pub unfinished: u64,
+}
+
+impl InterruptedJobs {
+    /// Adds the jobs of a history, where `done` is the state of a successful job. Returns whether the system reports runs.
+    pub fn add_history(&mut self, history: &History, faults: &[TimeWindow], done: &str) -> bool {
+        let mut by_job: BTreeMap<&str, (&str, bool, &[JobRun])> = BTreeMap::new();
+        for seen in &history.observations {
+            if let Observation::JobState { job, state: Some(state), terminal, runs, .. } = seen {
+                by_job.insert(job.as_str(), (state.as_str(), *terminal, runs.as_slice()));
+            }
+        }
+        for &(state, is_terminal, runs) in by_job.values() {
+            let Some(is_repeated) = is_interruption_repeated(runs, faults) else { continue };
+            match (is_terminal, is_repeated) {
+                (false, _) => self.unfinished += 1,
+                (true, true) => self.repeated += 1,
+                (true, false) if state.eq_ignore_ascii_case(done) => self.skipped += 1,
+                (true, false) => self.failed += 1,
+            }
+        }
+        by_job.values().any(|(_, _, runs)| !runs.is_empty())
+    }
+
+    /// Whether further faults are needed to show that interrupted runs are repeated.
+    pub fn needs_more(&self) -> bool {
+        self.repeated + self.skipped + self.unfinished == 0
+    }
+
+    /// A system may give up on some jobs, as its final states allow, but not on all. Unfinished jobs are judged by
+    /// [`jobs`](super::jobs).
+    pub fn outcome(&self) -> Outcome {
+        if self.skipped > 0 {
+            Outcome::Broken
+        } else if self.unfinished > 0 {
+            Outcome::Unknown
+        } else if self.repeated > 0 {
+            Outcome::Held
+        } else if self.failed > 0 {
+            Outcome::Broken
+        } else {
+            Outcome::Unknown
+        }
+    }
+}
+
+/// Whether a job ran again after a fault interrupted it; `None` if no fault did. An interrupted run began before the
+/// end of a fault and never closed, and its successor began after the start of that fault.
+fn is_interruption_repeated(runs: &[JobRun], faults: &[TimeWindow]) -> Option<bool> {
+    let mut runs = runs.to_vec();
+    runs.sort_unstable();
+    let interrupted = |(place, run): (usize, &JobRun)| {
+        let next = runs.get(place + 1);
+        let is_open = run.given_back_us.is_none() && runs[..=place].iter().all(|it| it.ended_us.is_none());
+        let is_hit =
+            |fault: &TimeWindow| run.began_us <= fault.to_us && next.is_none_or(|next| fault.from_us <= next.began_us);
+        (is_open && faults.iter().any(is_hit)).then_some(next.is_some())
+    };
+    runs.iter().enumerate().find_map(interrupted)
 }
 
 #[cfg(test)]
@@ -101,6 +175,35 @@ mod tests {
         ] {
             assert_eq!(judge(&runs, true), expected, "{runs:?}");
         }
+    }
+
+    #[test]
+    fn only_a_repeated_interrupted_run_proves_that_runs_are_repeated() {
+        let faults = [TimeWindow { from_us: 100, to_us: 200 }];
+        for (state, runs, outcome, needs_more) in [
+            ("SUCCEEDED", vec![cut_off(90), ended(300, 310)], Outcome::Held, false),
+            ("SUCCEEDED", vec![cut_off(90)], Outcome::Broken, false),
+            ("FAILED", vec![cut_off(90)], Outcome::Broken, true),
+            ("RUNNING", vec![cut_off(90)], Outcome::Unknown, false),
+            // The fault interrupted none of these.
+            ("SUCCEEDED", vec![], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![ended(90, 160), cut_off(150)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![cut_off(10), ended(50, 60)], Outcome::Unknown, true),
+            ("SUCCEEDED", vec![cut_off(210), ended(250, 260)], Outcome::Unknown, true),
+        ] {
+            let (terminal, state) = (state != "RUNNING", Some(state.to_owned()));
+            let seen = Observation::JobState { job: "1".into(), state, terminal, ends: 1, runs: runs.clone() };
+            let mut jobs = InterruptedJobs::default();
+            let has_runs = jobs.add_history(&history(vec![], vec![seen], Dump::Jobs), &faults, "succeeded");
+            assert_eq!(
+                (jobs.outcome(), jobs.needs_more(), has_runs),
+                (outcome, needs_more, !runs.is_empty()),
+                "{runs:?}"
+            );
+        }
+        assert_eq!(InterruptedJobs { repeated: 1, failed: 1, ..InterruptedJobs::default() }.outcome(), Outcome::Held);
     }
 
     #[test]

@@ -13,6 +13,8 @@ pub enum NotObserved {
     NoReadyPod,
     /// The readiness of its pods was not recorded.
     PodsNotWatched,
+    /// The status of jobs does not list their runs.
+    RunsNotReported,
     /// The contract names a Service that the manifests do not have.
     NoSuchService,
     /// No other member of a store reported its view.

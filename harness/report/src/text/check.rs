@@ -8,6 +8,7 @@ use super::not_observed::{not_observed, overloaded};
 use super::words::{count, is, list, milliseconds, number, plural, seconds, seconds_beside};
 use super::{backup, matrix, property, startup};
 use gauntlet_core::checkers::Anomalies;
+use gauntlet_core::checkers::job_runs::InterruptedJobs;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::finding::{AlertState, Allowed, Finding, NameNotCovered, PropertyDifference};
 use gauntlet_core::matrix::Cell;
@@ -89,6 +90,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::HTTPS_REDIRECT => format!("the Ingress {of} redirects HTTP to HTTPS"),
         names::INCOMPLETE_BACKUP_REPORTED => during("no incomplete backup reports success"),
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
+        names::INTERRUPTED_RUNS_REPEATED => "a run that a kill interrupts is repeated".to_owned(),
         names::JOB_ENDS => format!("{of} completes"),
         names::JOBS_DONE => "jobs are accepted and completed in time while the system is healthy".to_owned(),
         names::JOBS_END_ONCE => "every accepted job finishes exactly once".to_owned(),
@@ -361,6 +363,7 @@ pub fn finding(finding: &Finding) -> String {
             format!("a container of {pod} exited with code {exit_code}")
         }
         Finding::Replaced { pods } => format!("new pods replaced {}", list(pods)),
+        Finding::InterruptedJobs(interrupted) => interrupted_jobs(interrupted),
         Finding::OneZone { zone } => format!("all of its pods are in {zone}"),
         Finding::ScaleDownDisabled => "`selectPolicy: Disabled` prevents scale-down".to_owned(),
         Finding::AddedTooFast { pods, allowed } => format!("{pods} pods at a time when {allowed} were allowed"),
@@ -448,6 +451,20 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Dataset(comparison) => backup::dataset(comparison),
         Finding::Recorded { detail, .. } => detail.clone(),
     }
+}
+
+fn interrupted_jobs(interrupted: &InterruptedJobs) -> String {
+    let groups = [
+        (interrupted.repeated, "ran again"),
+        (interrupted.failed, "failed without another run"),
+        (interrupted.skipped, "reported success without another run"),
+        (interrupted.unfinished, "did not finish"),
+    ];
+    let parts: Vec<String> = groups.iter().filter(|(n, _)| *n > 0).map(|(n, what)| format!("{n} {what}")).collect();
+    if parts.is_empty() {
+        return "no kill interrupted a run".to_owned();
+    }
+    format!("of the jobs that a kill interrupted, {}", parts.join(", "))
 }
 
 fn alert(state: &AlertState) -> String {

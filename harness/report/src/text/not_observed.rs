@@ -11,6 +11,9 @@ pub fn not_observed(reason: &NotObserved) -> String {
     let text = match reason {
         NotObserved::NoReadyPod => "none of its pods is ready",
         NotObserved::PodsNotWatched => "its pods were not watched",
+        NotObserved::RunsNotReported => {
+            "the status of jobs has no `runs`, which would show that a kill interrupted one"
+        }
         NotObserved::NoSuchService => "the manifests have no such Service",
         NotObserved::NoMemberAnswered => "no other node reported its view of the cluster",
         NotObserved::BusyMachine { every_us, intended_us } => {

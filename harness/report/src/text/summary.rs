@@ -163,6 +163,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
             let after = check.situation.as_ref().map_or(String::new(), |situation| format!(" {}", after(situation)));
             format!("evicted pods had not terminated {}{after}{}", seconds(*after_us), seen(last_seen.as_ref()))
         }
+        (_, Finding::InterruptedJobs(_)) => detail(result),
         (names::SPREAD_OVER_ZONES, finding) => {
             format!("{of} is configured to spread over zones, but {}", self::finding(finding))
         }
