@@ -292,6 +292,12 @@ pub enum Finding {
     OneZone {
         zone: String,
     },
+    /// The pods of a workload outside of the zone that has most of them, and how many are promised.
+    OutsideZone {
+        zone: String,
+        pods: u32,
+        quorum: u32,
+    },
     /// An autoscaler's `selectPolicy` disables scale-down.
     ScaleDownDisabled,
     /// An autoscaler added more pods in one step than its policies allow.

@@ -79,6 +79,8 @@ names! {
     PODS_STAY = "pods-stay",
     PRIMARY_REJOINS = "primary-rejoins",
     PROCEDURE_WORKS = "procedure-works",
+    QUORUM_DURING_ROLLOUT = "quorum-during-rollout",
+    QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones",
     QUORUM_KEPT = "quorum-kept",
     RATE_LIMITED = "rate-limited",
     REACHABILITY = "reachability",

@@ -15,7 +15,7 @@ use gauntlet_core::checks::disruption;
 use gauntlet_core::checks::input::Cuts;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::Drain;
-use gauntlet_core::contract::policy::Budget;
+use gauntlet_core::contract::policy::{Budget, Quorum};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
@@ -71,7 +71,9 @@ impl Scenario for DrainQuorum {
         let _ = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
         let histories = fleet.finish().await?;
         ctx.phase(Phase::Judge);
-        check_quorums(ctx, &watcher);
+        for quorum in ctx.deployment().quorums() {
+            check_quorum(ctx, &watcher, quorum, names::QUORUM_KEPT);
+        }
         check_unavailability(ctx, drain, &histories, window);
         let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
         acknowledged_data(ctx, &histories, allowance, drain.promise.as_str());
@@ -163,19 +165,16 @@ fn lost_quorum(ctx: &ScenarioContext, watcher: &Watcher) -> Option<String> {
     })
 }
 
-fn check_quorums(ctx: &ScenarioContext, watcher: &Watcher) {
-    let (seen, deployment) = (watcher.seen(), ctx.deployment());
-    for quorum in deployment.quorums() {
-        let workload = &quorum.workload.value;
-        let check = ctx.check(names::QUORUM_KEPT, quorum.promise.as_str()).about(Subject::workload(workload));
-        ctx.check_input(CheckInput::Quorum(disruption::Quorum {
-            check,
-            members: deployment.workload(workload).map_or(0, |workload| deployment.replicas(workload)),
-            quorum: quorum.min_ready.value,
-            disruptions: watcher.disruptions(),
-            seen: seen.of(workload).to_vec(),
-        }));
-    }
+/// Checks that the quorum was still ready whenever a member began terminating. `name` is that of the check.
+pub(crate) fn check_quorum(ctx: &ScenarioContext, watcher: &Watcher, quorum: &Quorum, name: &str) {
+    let (deployment, workload) = (ctx.deployment(), &quorum.workload.value);
+    ctx.check_input(CheckInput::Quorum(disruption::Quorum {
+        check: ctx.check(name, quorum.promise.as_str()).about(Subject::workload(workload)),
+        members: deployment.workload(workload).map_or(0, |workload| deployment.replicas(workload)),
+        quorum: quorum.min_ready.value,
+        disruptions: watcher.disruptions(),
+        seen: watcher.seen().of(workload).to_vec(),
+    }));
 }
 
 fn check_unavailability(ctx: &ScenarioContext, drain: &Drain, histories: &Histories, window: TimeWindow) {

@@ -2,13 +2,15 @@
 //! restarted. It needs no contract.
 
 use super::choice::hardest;
-use super::outage::lose;
+use super::outage::{lose, node_of};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::node_loss::{ZONE, zones};
+use gauntlet_cluster::ready::{is_finished, pods_of};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
@@ -73,6 +75,7 @@ impl Scenario for ZoneLoss {
                 Err(zone) => check.broken(Finding::OneZone { zone }),
             });
         }
+        check_quorums(ctx, &snapshot, &zones);
         let nodes = hardest(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
         lose(ctx, nodes, Outage::Stop, &Situation::ZoneLost).await
@@ -83,6 +86,32 @@ impl Scenario for ZoneLoss {
 fn is_promised(deployment: Deployment<'_>) -> bool {
     let mut expected = deployment.promises().flat_map(|promise| &promise.expectations);
     expected.any(|expectation| expectation.value == expectation::SPREADS.id)
+        || deployment.quorums().any(|quorum| quorum.after_zone_loss)
+}
+
+/// Checks the quorums that are promised after the loss of a zone. The placement shows that for every zone, though only
+/// one is stopped. Readiness is not required: the pods' dependencies may be lost with the zone.
+fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<String, String>) {
+    let deployment = ctx.deployment();
+    for promised in deployment.quorums().filter(|quorum| quorum.after_zone_loss) {
+        let (name, quorum) = (&promised.workload.value, promised.min_ready.value);
+        let all = deployment.workload(name).map(|workload| pods_of(workload, snapshot)).unwrap_or_default();
+        let staying = all.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
+        let nodes: Vec<&str> = staying.filter_map(|pod| node_of(pod)).map(String::as_str).collect();
+        let check = ctx.check(names::QUORUM_IN_OTHER_ZONES, promised.promise.as_str()).about(Subject::workload(name));
+        ctx.record(match fewest_left(&nodes, zones) {
+            Some((zone, pods)) if pods >= quorum => check.held(Finding::OutsideZone { zone, pods, quorum }),
+            Some((zone, pods)) => check.broken(Finding::OutsideZone { zone, pods, quorum }),
+            None => check.unknown(Finding::not_observed(NotObserved::NoReadyPod)),
+        });
+    }
+}
+
+/// The zone whose loss leaves the fewest pods, and how many. `nodes` has the node of each pod; `None` if there is none.
+fn fewest_left(nodes: &[&str], zones: &BTreeMap<String, String>) -> Option<(String, u32)> {
+    let outside = |zone: &String| nodes.iter().filter(|node| zones.get(**node) != Some(zone)).count();
+    let (pods, zone) = zones.values().map(|zone| (outside(zone), zone)).min()?;
+    (!nodes.is_empty()).then(|| (zone.clone(), u32::try_from(pods).unwrap_or(u32::MAX)))
 }
 
 /// The nodes of each zone that has several, where there are at least two zones.
@@ -147,6 +176,20 @@ mod tests {
             let expected =
                 expected.map(|all| all.into_iter().map(|it| it.into_iter().map(str::to_owned).collect()).collect());
             assert_eq!(groups(&zones_of(nodes)), expected, "{nodes:?}");
+        }
+    }
+
+    #[test]
+    fn the_zone_with_most_pods_leaves_the_fewest() {
+        let zones = zones_of(&[("a", "1"), ("b", "2"), ("c", "2"), ("d", "3")]);
+        for (nodes, expected) in [
+            (&["a", "b", "d"][..], Some(("1", 2))),
+            (&["a", "b", "c"], Some(("2", 1))),
+            (&["d", "d"], Some(("3", 0))),
+            (&["d", "elsewhere"], Some(("3", 1))),
+            (&[], None),
+        ] {
+            assert_eq!(fewest_left(nodes, &zones), expected.map(|(zone, pods)| (zone.to_owned(), pods)), "{nodes:?}");
         }
     }
 

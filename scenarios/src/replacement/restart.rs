@@ -1,6 +1,9 @@
-//! `release.restart`: all workloads are restarted at once, as in a release.
+//! `release.restart`: all workloads are restarted at once, as in a release. Quorums that the contract promises during
+//! rollouts must stay ready.
 
 use super::{Replacement, has_lasting_pods};
+use crate::drain::quorum::check_quorum;
+use crate::drain::watch::Watcher;
 use crate::workload::checks;
 use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::Workload;
@@ -9,7 +12,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, expectation};
+use gauntlet_core::{Error, Info, Situation, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::time::Duration;
@@ -50,9 +53,20 @@ impl Scenario for ReleaseRestart {
         if workloads.is_empty() {
             return Err(Error::harness("no workload restarts by itself"));
         }
+        let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
         let fault = RollingRestart::new(workloads);
         let (situation, completes) = (Situation::Restarted, expectation::RESTARTS);
-        Replacement { fault, situation, completes, limit: LIMIT }.run(ctx).await
+        let (replacement, watcher) = (Replacement { fault, situation, completes, limit: LIMIT }, Watcher::new());
+        tokio::select! {
+            () = watcher.run(ctx.deployment(), ctx.view()) => {}
+            done = replacement.run(ctx) => done?,
+        }
+        for quorum in ctx.deployment().quorums() {
+            if quorum.during_rollouts && restarted.contains(&quorum.workload.value) {
+                check_quorum(ctx, &watcher, quorum, names::QUORUM_DURING_ROLLOUT);
+            }
+        }
+        Ok(())
     }
 }
 

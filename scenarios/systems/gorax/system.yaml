@@ -333,14 +333,19 @@ workloads:
       - {name: postgres, port: 5432}
     service: postgres
 
+# The guide does not limit "disruptions" to evictions, and it spreads the pods over zones.
 quorums:
   - workload: prod-gorax-api
     minReady: 2
+    duringRollouts: true
+    afterZoneLoss: true
     because: two pods stay available
     promise: availability
     overlays: [production]
   - workload: prod-gorax-worker
     minReady: 2
+    duringRollouts: true
+    afterZoneLoss: true
     because: two pods stay available
     promise: availability
     overlays: [production]

@@ -102,6 +102,8 @@ workloads:
 quorums:
   - workload: nexus-runtime
     minReady: 1
+    # The document counts upgrades among the voluntary disruptions.
+    duringRollouts: true
     because: one pod remains available
     promise: availability
 

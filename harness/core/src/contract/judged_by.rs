@@ -93,6 +93,8 @@ impl Deployment<'_> {
         let rollouts = rollouts.map(|it| (Some(&it.promise), "release.restart"));
         let pipelines = self.pipelines().map(|it| (it.promise.as_ref(), "worker.loss"));
         let quorums = self.quorums().map(|it| (Some(&it.promise), "drain.quorum"));
+        let kept = self.quorums().filter(|it| it.during_rollouts).map(|it| (Some(&it.promise), "release.restart"));
+        let zones = self.quorums().filter(|it| it.after_zone_loss).map(|it| (Some(&it.promise), "zone.loss"));
         let drain = objectives.drain.iter().map(|it| (Some(&it.promise), "drain.quorum"));
         let jobs = objectives.jobs.iter().map(|it| (Some(&it.promise), "worker.loss"));
         let failovers = objectives.failover.iter().filter_map(|it| {
@@ -103,7 +105,7 @@ impl Deployment<'_> {
             let store = self.store(&it.store.value)?;
             Some((Some(&it.promise), judges_of_store(&store.kind).0))
         });
-        let judged = endpoints.chain(rollouts).chain(pipelines).chain(quorums).chain(drain);
+        let judged = endpoints.chain(rollouts).chain(pipelines).chain(quorums).chain(kept).chain(zones).chain(drain);
         judged.chain(jobs).chain(failovers).chain(consensus).collect()
     }
 }

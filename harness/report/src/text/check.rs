@@ -118,6 +118,8 @@ pub(super) fn expected(check: &Check) -> String {
         names::REQUESTS_NOT_CUT => format!("pods of {of} finish in-flight requests before they terminate"),
         names::PRIMARY_REJOINS => "the old primary rejoins as a replica in sync".to_owned(),
         names::PROCEDURE_WORKS => format!("the procedure `{of}` does what it says"),
+        names::QUORUM_DURING_ROLLOUT => format!("a rollout leaves a quorum of {of} ready"),
+        names::QUORUM_IN_OTHER_ZONES => format!("the loss of any zone leaves a quorum of {of}"),
         names::QUORUM_KEPT => format!("every eviction leaves a quorum of {of} ready"),
         names::RATE_LIMITED => format!("the Ingress {of} refuses requests above its limit, and none below"),
         names::REACHABILITY => format!("{of} reaches its allowed destinations and no others"),
@@ -365,6 +367,9 @@ pub fn finding(finding: &Finding) -> String {
         Finding::Replaced { pods } => format!("new pods replaced {}", list(pods)),
         Finding::InterruptedJobs(interrupted) => interrupted_jobs(interrupted),
         Finding::OneZone { zone } => format!("all of its pods are in {zone}"),
+        Finding::OutsideZone { zone, pods, quorum } => {
+            format!("the loss of {zone} leaves {pods} of its pods, promised at least {quorum}")
+        }
         Finding::ScaleDownDisabled => "`selectPolicy: Disabled` prevents scale-down".to_owned(),
         Finding::AddedTooFast { pods, allowed } => format!("{pods} pods at a time when {allowed} were allowed"),
         Finding::LimitedUse(limited) => limited_use(*limited),

@@ -167,6 +167,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::SPREAD_OVER_ZONES, finding) => {
             format!("{of} is configured to spread over zones, but {}", self::finding(finding))
         }
+        (_, Finding::OutsideZone { .. }) => format!("{of} has too many pods in one zone: {}", detail(result)),
         (names::ONE_PRIMARY, Finding::Primaries { members }) => {
             format!("{of} had several primaries at the same time, which accept different writes: {}", list(members))
         }
