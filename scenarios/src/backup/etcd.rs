@@ -2,27 +2,23 @@
 //! with the volumes, and restored as documented. Every known key must have its value and its revisions again. Then snapshots that are
 //! cut, empty or corrupted are restored, which must fail.
 
+use super::damaged::restore_damaged;
 use super::dataset::TestDataset;
-use super::names as files;
-use super::postgres::trial::refused;
-use super::restore;
-use super::take::{self, Target};
+use super::take::Target;
 use super::trip::backup_and_restore;
 use crate::etcd::answers::EtcdStatus;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use async_trait::async_trait;
-use gauntlet_chaos::cut::CutFile;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::dataset::Compared;
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::etcd::EtcdDump;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::event::Phase;
 use gauntlet_core::inapplicable::{Inapplicable, StoreType};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Control, Error, Finding, Info, Observed, Proof, names};
+use gauntlet_core::{Capability, Error, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 
@@ -110,43 +106,8 @@ impl Scenario for BackupEtcd {
         let members = members.map_or(1, |workload| ctx.deployment().replicas(workload));
         let dataset = EtcdDataset { tool: Tool::client(ctx, &Client::Etcd(target.store)).await?, members };
         if backup_and_restore(ctx, target, &dataset).await? {
-            restore_damaged(ctx, target).await?;
+            restore_damaged(ctx, target, &Damage::ALL).await?;
         }
         Ok(())
     }
-}
-
-/// Restores the last snapshot with each kind of damage, and then intact: a refusal counts only if the intact one
-/// restores.
-async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>) -> Result<(), Error> {
-    ctx.phase(Phase::Inject);
-    let (pattern, entries) = (&target.backup.files, take::list(ctx, target).await?);
-    let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
-    let time = times.max().ok_or_else(|| Error::harness("the snapshot that was restored is gone"))?;
-    let file = files::fill(pattern, time);
-    let control = Control::from(Proof::Shown(Observed::BackupsRestored));
-    let mut tried = Vec::new();
-    for damage in Damage::ALL {
-        let fault = CutFile::damaged(target.claim(ctx).await?, &file, damage);
-        let name = damage.to_string();
-        let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
-        tried.extend(restored.map(|observed| (damage, observed.seen)));
-    }
-    let check = target.check(ctx, names::INTACT_BACKUP_RESTORES);
-    let intact = restore::restore(ctx, target, time, "intact").await?;
-    let is_restorable = intact.is_ok();
-    ctx.record(match intact {
-        Ok(()) => check.held(Finding::AsExpected),
-        Err(finding) => check.unknown(finding),
-    });
-    for (damage, result) in tried {
-        let name = match damage {
-            Damage::Half => names::TRUNCATED_BACKUP_REFUSED,
-            Damage::Empty => names::EMPTY_BACKUP_REFUSED,
-            Damage::LastByte => names::CORRUPTED_BACKUP_REFUSED,
-        };
-        let accepted = Finding::RestoredDamaged { file: file.clone(), damage };
-        ctx.record(refused(&check.named(name), result, accepted, is_restorable));
-    }
-    Ok(())
 }

@@ -7,12 +7,14 @@
 //! - [`wipe`]: deletes all data through the store
 //! - [`settling`]: waits until the data read after a restore is final
 //! - [`cycle`]: one cycle of backup, data loss and restore
+//! - `damaged`: restores of damaged backups, which must fail
 //! - [`trip`]: the scenarios `backup.redis` and `backup.nats`
 //! - [`postgres`]: the scenario `backup.postgres`
 //! - [`etcd`]: the scenario `backup.etcd`
 //! - [`faulty`]: the scenario `backup.faulty`
 
 pub mod cycle;
+mod damaged;
 pub mod dataset;
 pub mod etcd;
 pub mod faulty;

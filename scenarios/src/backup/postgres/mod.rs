@@ -1,5 +1,6 @@
 //! `backup.postgres`: the data of a PostgreSQL is backed up, deleted and restored, and every table compared by digests. The
-//! contract says how; where it names no backup, PostgreSQL's own programs do it in the pod of the server.
+//! contract says how; where it names no backup, PostgreSQL's own programs do it in the pod of the server. Damaged
+//! backups must be refused.
 //!
 //! - [`dataset`]: the test dataset, and digests of all tables
 //! - [`programs`]: `pg_dump` and `pg_restore` in the server's pod
@@ -9,13 +10,15 @@ pub mod dataset;
 pub mod programs;
 pub mod trial;
 
+use super::damaged::{detectable, restore_damaged};
+use super::dataset::TestDataset;
 use super::take::Target;
 use super::trip::backup_and_restore;
 use crate::workload::Client;
 use crate::workload::tool::Tool;
 use dataset::PostgresDataset;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::{Inapplicable, StoreType};
@@ -24,6 +27,9 @@ use gauntlet_core::{Capability, Error, Info};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use programs::ServerPrograms;
 use trial::DatabaseTrial;
+
+/// The cycle of the test dataset that is written after the recovery target of damaged backups.
+const LAST_CYCLE: u32 = 3;
 
 pub struct BackupPostgres;
 
@@ -82,7 +88,12 @@ impl Scenario for BackupPostgres {
         match procedure {
             Procedure::Documented(target) => {
                 let tool = Tool::client(ctx, &Client::Postgres(target.store)).await?;
-                backup_and_restore(ctx, target, &PostgresDataset { tool, everything: false }).await.map(drop)
+                let dataset = PostgresDataset { tool, everything: false };
+                if backup_and_restore(ctx, target, &dataset).await? {
+                    let backup = with_recovery_target(target.backup, &dataset).await?;
+                    restore_damaged(ctx, Target { backup: &backup, ..target }, &detectable(&backup.files)).await?;
+                }
+                Ok(())
             }
             Procedure::OwnPrograms(store, workload) => {
                 let tool = Tool::client(ctx, &Client::Postgres(store)).await?;
@@ -94,6 +105,19 @@ impl Scenario for BackupPostgres {
             }
         }
     }
+}
+
+/// The backup with the present as its recovery target, if it needs one. Recovery ends only at a later commit in the
+/// archived log, so one is written.
+async fn with_recovery_target(backup: &Backup, dataset: &PostgresDataset<'_>) -> Result<Backup, Error> {
+    if !backup.is_to_moment() {
+        return Ok(backup.clone());
+    }
+    let moment = dataset.moment(backup.within.0).await?;
+    dataset.fill(LAST_CYCLE).await?;
+    // If this is not archived, the intact backup is not restored either, and no refusal counts.
+    dataset.moment(backup.within.0).await?;
+    Ok(backup.to_moment(&moment.time))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::finding::NotSaved;
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
@@ -29,14 +30,22 @@ pg_dump --no-password --format=custom --username="$1" --dbname="$2" > "$3/backup
 wc -c < "$3/backup"
 "#;
 
-/// Restores the first `$4` bytes of the backup, in a single transaction.
+/// Restores the first `$4` bytes of the backup, in a single transaction. The byte at offset `$5`, if given, is inverted.
 const RESTORE: &str = r#"
 head -c "$4" "$3/backup" > "$3/part" || exit 99
+if [ -n "$5" ]; then
+  byte=$(od -An -tu1 -j "$5" -N 1 "$3/part") || exit 99
+  printf "\\$(printf %o $((255 - $byte)))" | dd of="$3/part" bs=1 seek="$5" conv=notrunc 2> /dev/null || exit 99
+fi
 pg_restore --no-password --single-transaction --clean --if-exists --username="$1" --dbname="$2" "$3/part"
 "#;
 
 /// The exit code of [`RESTORE`] when `pg_restore` was not run.
 const NOT_TRIED: i32 = 99;
+
+/// The distance from the end of an archive to the last byte of its compressed data, which is part of a zlib checksum. A
+/// terminator of five bytes follows it. The table of contents has no checksum.
+const CHECKSUM_FROM_END: u64 = 6;
 
 const CLEAN_UP: &str = r#"rm -r "$3""#;
 
@@ -64,7 +73,7 @@ impl<'a> ServerPrograms<'a> {
         let mut seen = Vec::new();
         for pod in pods.iter().filter(|pod| is_ready(pod)).map(|pod| pod.name_any()) {
             let mut programs = Self { ctx, workload, pod, user, database, folder: String::new() };
-            let output = programs.run(PREPARE, "").await?;
+            let output = programs.run(PREPARE, "", "").await?;
             if output.success() {
                 programs.folder = output.stdout.trim().to_owned();
                 return Ok(programs);
@@ -75,12 +84,12 @@ impl<'a> ServerPrograms<'a> {
         Err(Error::harness(format!("{} cannot be backed up with its own pg_dump: {seen}", store.name.value)))
     }
 
-    async fn run(&self, script: &str, bytes: &str) -> Result<Output, Error> {
+    async fn run(&self, script: &str, bytes: &str, offset: &str) -> Result<Output, Error> {
         // The official image has the password of its first user in that variable.
         let script = format!("export PGPASSWORD=\"${{PGPASSWORD:-${{POSTGRES_PASSWORD:-}}}}\"\n{script}");
         let container = self.workload.container.as_deref().unwrap_or(&self.workload.name.value);
         let place = ContainerRef { namespace: &self.workload.namespace.value, pod: &self.pod, container };
-        let command = ["sh", "-c", &script, "sh", self.user, self.database, &self.folder, bytes];
+        let command = ["sh", "-c", &script, "sh", self.user, self.database, &self.folder, bytes, offset];
         exec::exec(self.ctx.access(), place, &command, ENDS_WITHIN).await
     }
 
@@ -89,20 +98,26 @@ impl<'a> ServerPrograms<'a> {
     /// # Errors
     /// The command could not be run. A command that fails is a finding.
     pub async fn back_up(&self) -> Result<Result<u64, Finding>, Error> {
-        let output = self.run(BACK_UP, "").await?;
+        let output = self.run(BACK_UP, "", "").await?;
         Ok(size(&output))
     }
 
-    /// Restores the first `bytes` of the backup.
+    /// Restores a copy of the backup, which has `bytes`, intact or with that damage.
     ///
     /// # Errors
     /// The command could not be run. A command that fails is a finding.
-    pub async fn restore(&self, bytes: u64) -> Result<Result<(), Finding>, Error> {
-        let output = self.run(RESTORE, &bytes.to_string()).await?;
+    pub async fn restore(&self, bytes: u64, damage: Option<Damage>) -> Result<Result<(), Finding>, Error> {
+        let (kept, offset) = match damage {
+            None => (bytes, String::new()),
+            Some(Damage::Half) => (bytes / 2, String::new()),
+            Some(Damage::Empty) => (0, String::new()),
+            Some(Damage::LastByte) => (bytes, bytes.saturating_sub(CHECKSUM_FROM_END).to_string()),
+        };
+        let output = self.run(RESTORE, &kept.to_string(), &offset).await?;
         match output.code {
             0 => Ok(Ok(())),
             NOT_TRIED => {
-                Err(Error::harness(format!("{} has no disk space for a backup: {}", self.pod, output.stderr.trim())))
+                Err(Error::harness(format!("cannot copy the backup in {}: {}", self.pod, output.stderr.trim())))
             }
             code => {
                 let action = format!("`pg_restore` in {}", self.pod);
@@ -114,7 +129,7 @@ impl<'a> ServerPrograms<'a> {
 
     /// Removes the backup.
     pub async fn clean_up(&self) {
-        let left = match self.run(CLEAN_UP, "").await {
+        let left = match self.run(CLEAN_UP, "", "").await {
             Ok(output) if output.success() => return,
             Ok(output) => output.stderr,
             Err(error) => error.message,

@@ -1,9 +1,10 @@
-//! A database whose contract names no backup: saved, emptied and restored by PostgreSQL's own programs. Half of the backup and an
-//! empty file are tried before the complete one, and must be refused.
+//! A database whose contract names no backup: saved, emptied and restored by PostgreSQL's own programs. Half of the backup, an
+//! empty file and a corrupted backup are tried before the intact one, and must be refused.
 
 use super::dataset::PostgresDataset;
 use super::programs::ServerPrograms;
 use crate::backup::cycle::is_restored;
+use crate::backup::damaged::{check_name, refused};
 use crate::backup::dataset::TestDataset;
 use crate::backup::settling::settled;
 use crate::backup::wipe::Wipe;
@@ -13,7 +14,7 @@ use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::dataset::postgres::PostgresDump;
 use gauntlet_core::event::Phase;
 use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Metric, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, Control, Error, Finding, Metric, Situation, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
 use std::time::{Duration, Instant};
 
@@ -90,10 +91,12 @@ impl DatabaseTrial<'_> {
 
     async fn restore(&self, bytes: u64, before: &PostgresDump) -> Result<(), Error> {
         let ctx = self.ctx;
-        let half = self.programs.restore(bytes / 2).await?;
-        let nothing = self.programs.restore(0).await?;
+        let mut damaged = Vec::new();
+        for damage in Damage::ALL {
+            damaged.push((damage, self.programs.restore(bytes, Some(damage)).await?));
+        }
         let (check, started) = (self.check(names::BACKUP_RESTORES), Instant::now());
-        let restored = self.programs.restore(bytes).await?;
+        let restored = self.programs.restore(bytes, None).await?;
         let is_restorable = restored.is_ok();
         ctx.record(match restored {
             Ok(()) => {
@@ -102,12 +105,10 @@ impl DatabaseTrial<'_> {
             }
             Err(finding) => check.broken(finding),
         });
-        for (name, tried, damage) in [
-            (names::TRUNCATED_BACKUP_REFUSED, half, Damage::Half),
-            (names::EMPTY_BACKUP_REFUSED, nothing, Damage::Empty),
-        ] {
-            let accepted = Finding::RestoredDamaged { file: "the backup".to_owned(), damage };
-            ctx.record(refused(&check.named(name), tried, accepted, is_restorable));
+        for (damage, tried) in damaged {
+            let file = if damage == Damage::LastByte { "the backup's compressed data" } else { "the backup" };
+            let accepted = Finding::RestoredDamaged { file: file.to_owned(), damage };
+            ctx.record(refused(&check.named(check_name(damage)), tried, accepted, is_restorable));
         }
         if !is_restorable {
             return Ok(());
@@ -118,39 +119,5 @@ impl DatabaseTrial<'_> {
             ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
         }
         Ok(())
-    }
-}
-
-/// Judges the restore of a damaged backup. A refusal counts only if the intact backup `is_restorable`. `accepted` is
-/// the finding if it was not refused.
-pub(in crate::backup) fn refused(
-    check: &Check,
-    tried: Result<(), Finding>,
-    accepted: Finding,
-    is_restorable: bool,
-) -> CheckResult {
-    match tried {
-        Ok(()) => check.broken(accepted),
-        Err(finding) if is_restorable => check.held(finding),
-        Err(finding) => check.unknown(finding),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use gauntlet_core::Outcome;
-
-    #[test]
-    fn a_refusal_counts_only_where_the_complete_backup_is_restored() {
-        for (tried, is_restorable, expected) in [
-            (Ok(()), true, Outcome::Broken),
-            (Ok(()), false, Outcome::Broken),
-            (Err(Finding::message("end of file")), true, Outcome::Held),
-            (Err(Finding::message("no such role")), false, Outcome::Unknown),
-        ] {
-            let result = refused(&Check::new("s", "refused", "p"), tried, Finding::NoBackup, is_restorable);
-            assert_eq!(result.outcome, expected, "{is_restorable}");
-        }
     }
 }
