@@ -138,21 +138,19 @@ impl Jobs {
     /// # Errors
     /// The Redis command failed or its outcome is unknown.
     pub async fn begin(&self, id: &str) -> Result<String> {
+        // The index comes first, so that the leader knows every running job even if this instance is killed.
+        let _: () = redis::cmd("ZADD")
+            .arg(RUNNING_INDEX)
+            .arg("NX")
+            .arg(now_ms())
+            .arg(id)
+            .query_async(&mut self.link.clone())
+            .await
+            .context("the index of running jobs could not be written")?;
         let mut pipeline = redis::pipe();
         pipeline.cmd("EVAL").arg(format!("{IS_TERMINAL}{BEGIN}")).arg(2).arg(key(id)).arg(log_key(id));
         pipeline.arg(self.entry(State::Running));
-        let state: String = self.first(id, pipeline).await?;
-        if !State::is_terminal(&state) {
-            let _: () = redis::cmd("ZADD")
-                .arg(RUNNING_INDEX)
-                .arg("NX")
-                .arg(now_ms())
-                .arg(id)
-                .query_async(&mut self.link.clone())
-                .await
-                .context("the index of running jobs could not be written")?;
-        }
-        Ok(state)
+        self.first(id, pipeline).await
     }
 
     /// Logs that a run released the job without ending it; the job's state is unchanged.
