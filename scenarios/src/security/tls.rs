@@ -3,9 +3,11 @@
 //! on the port between members. A probe with the right certificate is the control: unless it is answered, refusals
 //! prove nothing. The server's certificate must also cover the names that clients use for the pod.
 //!
+//! - `dialled`: the host names that pods use for a store
 //! - `questions`: which credentials are tried on which port
 //! - `judge`: from replies to results
 
+mod dialled;
 mod judge;
 mod questions;
 
@@ -115,7 +117,8 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
     let free = Semaphore::new(AT_ONCE);
     let mut asking = Vec::new();
     for pod in &pods {
-        for question in questions(promised, pod, clients.have_expired()) {
+        let dialled = dialled::names(ctx.deployed_objects(), pod, promised.store.port.value);
+        for question in questions(promised, pod, &dialled, clients.have_expired()) {
             asking.push(ask(ctx, &clients, &free, pod, question));
         }
     }

@@ -25,8 +25,8 @@ pub(super) struct Question {
 }
 
 /// The probes for a pod: all credentials on the mutual TLS ports, one per DNS name of the pod, and a plain-text one on
-/// every other declared port.
-pub(super) fn questions(promised: Promised<'_>, pod: &Pod, have_expired: bool) -> Vec<Question> {
+/// every other declared port. `dialled` are the names that other pods use for it.
+pub(super) fn questions(promised: Promised<'_>, pod: &Pod, dialled: &[String], have_expired: bool) -> Vec<Question> {
     let port = promised.store.port.value;
     let encrypted: Vec<(u16, Protocol)> =
         [(port, promised.protocol)].into_iter().chain(peer_port(promised, pod)).collect();
@@ -48,7 +48,7 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, have_expired: bool) -
             name: None,
         }));
     }
-    questions.extend(host_names(promised, &pod.name_any()).into_iter().map(|name| Question {
+    questions.extend(host_names(promised, &pod.name_any(), dialled).into_iter().map(|name| Question {
         port,
         protocol: promised.protocol,
         credentials: Credentials::RightCertificate,
@@ -90,9 +90,9 @@ fn tcp_ports(pod: &Pod) -> impl Iterator<Item = (&str, u16)> {
     ports.filter_map(|port| Some((port.name.as_deref().unwrap_or_default(), u16::try_from(port.container_port).ok()?)))
 }
 
-/// The host names that clients use for a pod: its own, in the contract's form for pods of the store, and those of
-/// Services, which may route to any pod.
-fn host_names(promised: Promised<'_>, pod: &str) -> Vec<String> {
+/// The host names that clients use for a pod: its own, in the contract's form for pods of the store, those of the
+/// contract's Services, which may route to any pod, and the `dialled` ones.
+fn host_names(promised: Promised<'_>, pod: &str, dialled: &[String]) -> Vec<String> {
     let workload = &promised.workload.name.value;
     let is_pod = |label: &str| {
         let ordinal = label.strip_prefix(workload.as_str()).and_then(|rest| rest.strip_prefix('-'));
@@ -104,7 +104,7 @@ fn host_names(promised: Promised<'_>, pod: &str) -> Vec<String> {
         None if is_pod(host) => pod.to_owned(),
         _ => host.to_owned(),
     });
-    let mut names: Vec<String> = names.collect();
+    let mut names: Vec<String> = names.chain(dialled.iter().cloned()).collect();
     names.sort();
     names.dedup();
     names
@@ -139,12 +139,12 @@ mod tests {
         ] {
             let promised = of(&contract, store);
             let pod = pod("p", &ports);
-            let all = questions(promised, &pod, true);
+            let all = questions(promised, &pod, &[], true);
             let count = |port: u16| all.iter().filter(|question| question.port == port).count();
             let found: Vec<(u16, usize)> = expected.iter().map(|(port, _)| (*port, count(*port))).collect();
             assert_eq!(found, expected, "{store}");
             assert_eq!(all.len(), expected.iter().map(|(_, count)| count).sum::<usize>(), "{store}");
-            let without = questions(promised, &pod, false);
+            let without = questions(promised, &pod, &[], false);
             assert!(without.iter().all(|question| question.credentials != Credentials::Expired), "{store}");
             assert_eq!(without.len(), all.len() - 2, "{store}");
         }
@@ -170,9 +170,11 @@ mod tests {
     fn host_names_include_pod_and_service_names() {
         let mut contract = crate::systems::load("cordum").unwrap().contract;
         let own = "cordum-nats-7.cordum-nats.cordum.svc";
-        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7"), [own]);
+        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7", &[]), [own]);
+        let dialled = ["nats".to_owned(), own.to_owned()];
+        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7", &dialled), [own, "nats"]);
         let store = contract.stores.iter_mut().find(|store| store.name.value == "nats").unwrap();
         store.endpoints[0].value = "cordum-nats.cordum.svc:4222".to_owned();
-        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7"), [own, "cordum-nats.cordum.svc"]);
+        assert_eq!(host_names(of(&contract, "nats"), "cordum-nats-7", &[]), [own, "cordum-nats.cordum.svc"]);
     }
 }
