@@ -79,11 +79,14 @@ pub struct Identity<'a> {
 }
 
 /// TLS client configurations for one store, for each of the [`Credentials`].
+#[derive(Clone)]
 pub struct Clients {
+    verifier: Arc<WebPkiServerVerifier>,
     verifying_names: Configurations,
     any_name: Configurations,
 }
 
+#[derive(Clone)]
 struct Configurations {
     no_certificate: Arc<ClientConfig>,
     other_authority: Arc<ClientConfig>,
@@ -132,8 +135,9 @@ impl Clients {
                 right_certificate: configuration(&verifier, Some(right))?,
             })
         };
-        let any_name = configurations(Arc::new(AnyName(verifier.clone())))?;
-        Ok(Self { verifying_names: configurations(verifier)?, any_name })
+        let any_name = configurations(Arc::new(AnyName::new(verifier.clone())))?;
+        let verifying_names = configurations(verifier.clone())?;
+        Ok(Self { verifier, verifying_names, any_name })
     }
 
     /// Whether there is a client with an expired certificate.
@@ -151,6 +155,34 @@ impl Clients {
             Reply::Refused(_) => self.ask_once(access, port, attempt).await,
             reply => Ok(reply),
         }
+    }
+
+    /// The length of the validity period of the certificate that a port presents to `host`'s clients, trusted or not.
+    ///
+    /// # Errors
+    /// The port could not be forwarded, or presented no certificate.
+    pub async fn lifetime(
+        &self,
+        access: &Access,
+        port: Port<'_>,
+        protocol: Protocol,
+        host: &str,
+    ) -> Result<Duration, String> {
+        let (clients, verifier) = self.with_own_verifier();
+        let attempt = Attempt { protocol, credentials: Credentials::RightCertificate, host, verifies_name: false };
+        let reply = clients.ask(access, port, attempt).await;
+        verifier.lifetime().ok_or_else(|| match reply {
+            Ok(Reply::Refused(why) | Reply::ServerNotTrusted(why)) | Err(why) => why,
+            Ok(_) => "no certificate was presented".to_owned(),
+        })
+    }
+
+    /// A copy in which the client with the right certificate has a verifier that has seen no server yet.
+    fn with_own_verifier(&self) -> (Self, Arc<AnyName>) {
+        let (mut clients, verifier) = (self.clone(), Arc::new(AnyName::new(self.verifier.clone())));
+        let configuration: &mut ClientConfig = Arc::make_mut(&mut clients.any_name.right_certificate);
+        configuration.dangerous().set_certificate_verifier(verifier.clone());
+        (clients, verifier)
     }
 
     async fn ask_once(&self, access: &Access, port: Port<'_>, attempt: Attempt<'_>) -> Result<Reply, String> {
@@ -309,6 +341,21 @@ mod tests {
             assert!(matches!(reply, Reply::Refused(_)), "{credentials:?}: {reply:?}");
         }
         assert_eq!(reply(false, attempt(NoCertificate)).await, Reply::Answered);
+    }
+
+    #[tokio::test]
+    async fn the_lifetime_is_that_of_the_certificate_served_even_if_it_is_not_trusted() {
+        // Each call has its own authority.
+        let ((clients, _), (_, acceptor)) = (both(true), both(true));
+        let (clients, verifier) = clients.with_own_verifier();
+        assert_eq!(verifier.lifetime(), None);
+        let (client_end, server_end) = tokio::io::duplex(64 * 1024);
+        let asking = clients.converse(client_end, Attempt { verifies_name: false, ..attempt(RightCertificate) });
+        let (reply, _) = tokio::join!(asking, acceptor.accept(server_end));
+        assert!(matches!(reply, Ok(Reply::ServerNotTrusted(_))), "{reply:?}");
+        let issued = rcgen::CertificateParams::default();
+        let seconds = issued.not_after.unix_timestamp() - issued.not_before.unix_timestamp() + 1;
+        assert_eq!(verifier.lifetime(), Some(Duration::from_secs(seconds.unsigned_abs())));
     }
 
     #[tokio::test]

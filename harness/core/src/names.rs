@@ -29,6 +29,7 @@ names! {
     BACKUP_TAKEN = "backup-taken",
     BACKUP_WITH_ROOM = "backup-with-room",
     CERTIFICATE_FITS = "certificate-fits",
+    CERTIFICATE_LIFETIME = "certificate-lifetime",
     CERTIFICATE_SERVED = "certificate-served",
     COMMAND_WORKS = "command-works",
     COMMITS_CONFIRMED = "commits-confirmed",

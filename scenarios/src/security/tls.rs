@@ -1,7 +1,8 @@
 //! `security.tls`: a store with client certificates must refuse all other clients. Each of its pods is probed without
 //! TLS, without a certificate, with a certificate of another authority and with an expired one, on the client port and
 //! on the port between members. A probe with the right certificate is the control: unless it is answered, refusals
-//! prove nothing. The server's certificate must also cover the names that clients use for the pod.
+//! prove nothing. The server's certificate must also cover the names that clients use for the pod, and be
+//! valid for as long as promised.
 //!
 //! - `dialled`: the host names that pods use for a store
 //! - `questions`: which credentials are tried on which port
@@ -27,8 +28,9 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use questions::{Question, questions};
+use questions::{Question, encrypted_ports, questions};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::Semaphore;
 
 /// The maximum number of concurrent forwarded connections to one store.
@@ -122,7 +124,18 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
             asking.push(ask(ctx, &clients, &free, pod, question));
         }
     }
-    results(&check, promised, clients.have_expired(), &join_all(asking).await)
+    let mut results = results(&check, promised, clients.have_expired(), &join_all(asking).await);
+    if let Some(days) = promised.store.certificate_days {
+        let mut reading = Vec::new();
+        for pod in &pods {
+            for (port, protocol) in encrypted_ports(promised, pod) {
+                reading.push(served(ctx, &clients, &free, pod, port, protocol));
+            }
+        }
+        let served = join_all(reading).await;
+        results.push(judge::lifetimes(&check.named(names::CERTIFICATE_LIFETIME), days, &served));
+    }
+    results
 }
 
 fn results(check: &Check, promised: Promised<'_>, have_expired: bool, asked: &[Asked]) -> Vec<CheckResult> {
@@ -133,6 +146,30 @@ fn results(check: &Check, promised: Promised<'_>, have_expired: bool, asked: &[A
         expired.not_judged(Finding::not_observed(NotObserved::ForeignAuthority { secret: promised.secret.to_owned() }))
     };
     vec![judge::clients(check, asked), expired, judge::names(&check.named(names::NAMES_COVERED), asked)]
+}
+
+/// The certificate on one port of a pod.
+#[derive(Debug)]
+struct Served {
+    pod: String,
+    port: u16,
+    lifetime: Result<Duration, String>,
+}
+
+async fn served(
+    ctx: &ScenarioContext,
+    clients: &Clients,
+    free: &Semaphore,
+    pod: &Pod,
+    number: u16,
+    protocol: Protocol,
+) -> Served {
+    // The semaphore is never closed.
+    let _place = free.acquire().await;
+    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let port = Port { namespace: &namespace, pod: &name, number };
+    let lifetime = clients.lifetime(ctx.access(), port, protocol, &name).await;
+    Served { pod: name, port: number, lifetime }
 }
 
 /// A probe and its reply.

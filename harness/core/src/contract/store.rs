@@ -22,6 +22,10 @@ pub struct Store {
     /// Secret with `tls.crt`, `tls.key` and `ca.crt` of a client.
     #[serde(default)]
     pub client_tls: Option<Ref>,
+    /// The number of days for which the certificates that members serve are valid, counted from their start. Needs
+    /// `clientTls`.
+    #[serde(default)]
+    pub certificate_days: Option<u32>,
     /// The Secret key that holds the password.
     #[serde(default)]
     pub password: Option<SecretKey>,

@@ -63,6 +63,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::BACKUP_WITH_ROOM => "the backup job succeeds on a volume with enough free space".to_owned(),
         names::BACKUP_TAKEN => format!("{of} can be backed up"),
         names::CERTIFICATE_FITS => format!("certificates of the Ingress {of} are valid and match its hosts"),
+        names::CERTIFICATE_LIFETIME => format!("certificates that {of} serves are valid for as long as promised"),
         names::CERTIFICATE_SERVED => format!("TLS clients of the Ingress {of} get a valid certificate for their host"),
         names::COMMAND_WORKS => format!("`{of}` works as documented"),
         names::COMMITS_CONFIRMED => {

@@ -1,10 +1,12 @@
 //! Turns the replies of a store with mutual TLS into check results.
 
-use super::Asked;
+use super::{Asked, Served};
 use gauntlet_cluster::mutual_tls::{Credentials, Reply};
 use gauntlet_core::finding::{NameNotCovered, NotObserved, PropertyDifference, PropertyValue};
 use gauntlet_core::{Check, CheckResult, Finding};
 use std::collections::{BTreeMap, BTreeSet};
+
+const SECONDS_PER_DAY: u64 = 86_400;
 
 /// Any client served without a certificate of the right authority breaks the promise, regardless of other results.
 pub(super) fn clients(check: &Check, asked: &[Asked]) -> CheckResult {
@@ -41,6 +43,27 @@ pub(super) fn names(check: &Check, asked: &[Asked]) -> CheckResult {
         (true, true) if covered == 0 => check.unknown(Finding::not_observed(NotObserved::NoEndpoint)),
         (true, true) => check.held(Finding::AsExpected),
     }
+}
+
+/// Every certificate that is served has to be valid for at least `days` in all.
+pub(super) fn lifetimes(check: &Check, days: u32, served: &[Served]) -> CheckResult {
+    let (mut properties, mut differences, mut unseen) = (Vec::new(), Vec::new(), BTreeMap::new());
+    for one in served {
+        let property = format!("validity in days of the certificate of {} on port {}", one.pod, one.port);
+        match &one.lifetime {
+            Ok(lifetime) => {
+                let found = lifetime.as_secs() / SECONDS_PER_DAY;
+                if found < u64::from(days) {
+                    differences.push(PropertyDifference::new(property.clone(), days.to_string(), found.to_string()));
+                }
+                properties.push(property);
+            }
+            Err(why) => {
+                unseen.insert(property, Some(why.clone()));
+            }
+        }
+    }
+    conclude(check, properties, differences, unseen)
 }
 
 /// A deviation from the promise.
@@ -80,6 +103,16 @@ fn judge(check: &Check, asked: &[Asked], concerns: impl Fn(Credentials) -> bool)
     let properties: Vec<String> = properties.into_iter().collect();
     let differences: Vec<PropertyDifference> =
         found.into_iter().map(|((property, difference), pods)| describe(property, difference, pods)).collect();
+    conclude(check, properties, differences, unseen)
+}
+
+/// Any difference breaks the promise. It holds only if every property was observed.
+fn conclude(
+    check: &Check,
+    properties: Vec<String>,
+    differences: Vec<PropertyDifference>,
+    unseen: BTreeMap<String, Option<String>>,
+) -> CheckResult {
     match (differences.is_empty(), unseen.is_empty() && !properties.is_empty()) {
         (false, _) => check.broken(Finding::Conformance { properties, differences }),
         (true, true) => check.held(Finding::Conformance { properties, differences }),
@@ -138,6 +171,7 @@ mod tests {
     use Credentials::{Expired, NoCertificate, OtherAuthority, PlainText, RightCertificate};
     use gauntlet_cluster::mutual_tls::Protocol;
     use gauntlet_core::{Outcome, names};
+    use std::time::Duration;
 
     fn check() -> Check {
         Check::new("security.tls", names::MUTUAL_TLS, "p")
@@ -211,6 +245,25 @@ mod tests {
                 asked("b", PlainText, served()),
             ];
             assert_eq!(expired(&check(), &all).outcome, outcome, "{all:?}");
+        }
+    }
+
+    #[test]
+    fn every_certificate_has_to_last_the_promised_days() {
+        let year = 365 * SECONDS_PER_DAY;
+        for (seconds, outcome) in [
+            (vec![Some(year), Some(2 * year)], Outcome::Held),
+            (vec![Some(year), Some(year - 1)], Outcome::Broken),
+            (vec![None, Some(1)], Outcome::Broken),
+            (vec![Some(year), None], Outcome::Unknown),
+            (vec![], Outcome::Unknown),
+        ] {
+            let of = |seconds: Option<u64>| {
+                let lifetime = seconds.map(Duration::from_secs).ok_or_else(|| "closed".to_owned());
+                Served { pod: "a".to_owned(), port: 1, lifetime }
+            };
+            let all: Vec<Served> = seconds.into_iter().map(of).collect();
+            assert_eq!(lifetimes(&check(), 365, &all).outcome, outcome, "{all:?}");
         }
     }
 

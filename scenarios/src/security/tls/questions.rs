@@ -28,8 +28,7 @@ pub(super) struct Question {
 /// every other declared port. `dialled` are the names that other pods use for it.
 pub(super) fn questions(promised: Promised<'_>, pod: &Pod, dialled: &[String], have_expired: bool) -> Vec<Question> {
     let port = promised.store.port.value;
-    let encrypted: Vec<(u16, Protocol)> =
-        [(port, promised.protocol)].into_iter().chain(peer_port(promised, pod)).collect();
+    let encrypted = encrypted_ports(promised, pod);
     let credentials = [
         Credentials::PlainText,
         Credentials::NoCertificate,
@@ -64,6 +63,11 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, dialled: &[String], h
         name: None,
     }));
     questions
+}
+
+/// The ports with mutual TLS: the one for clients, and the one between members.
+pub(super) fn encrypted_ports(promised: Promised<'_>, pod: &Pod) -> Vec<(u16, Protocol)> {
+    [(promised.store.port.value, promised.protocol)].into_iter().chain(peer_port(promised, pod)).collect()
 }
 
 /// The store's peer port: found by name in the contract or the pod, or else the default port, even if it is not

@@ -177,6 +177,10 @@ fn stores(findings: &mut Findings<'_>) {
         if store.endpoints.is_empty() {
             findings.add(&store.name, format!("store `{}` has no endpoints", store.name.value));
         }
+        let is_probed = store.client_tls.is_some() && !matches!(store.kind, StoreKind::Postgres { .. });
+        if store.certificate_days.is_some() && !is_probed {
+            findings.add(&store.name, "`certificateDays` needs a Redis or NATS store with `clientTls`");
+        }
         if store.kind == StoreKind::Etcd && (store.client_tls.is_some() || store.password.is_some()) {
             let message = "etcd clients use neither TLS nor authentication: remove `clientTls` and `password`";
             findings.add(&store.name, message);
