@@ -3,6 +3,10 @@
 //! root file system, and have no Kubernetes API token.
 //!
 //! Manifests only request these settings, and a setting in one place may be overridden in another.
+//!
+//! - `jobs`: the pod that is inspected for a Job or CronJob
+
+mod jobs;
 
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
@@ -18,6 +22,7 @@ use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
+use jobs::IdlePod;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Volume};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -35,7 +40,7 @@ const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
 
 pub struct SecurityPods;
 
-/// A long-running workload and its security promise.
+/// A workload and its security promise.
 #[derive(Clone, Copy)]
 struct Promised<'a> {
     workload: &'a Workload,
@@ -44,8 +49,7 @@ struct Promised<'a> {
 }
 
 fn promised(deployment: Deployment<'_>) -> Vec<Promised<'_>> {
-    let serving = deployment.workloads().filter(|workload| workload.kind.is_serving());
-    let promised = serving.filter_map(|workload| {
+    let promised = deployment.workloads().filter_map(|workload| {
         let name = workload.security.as_ref()?.as_str();
         let security = deployment.contract.security.iter().find(|security| security.name.as_str() == name)?;
         Some(Promised { workload, security, promise: security.promise.as_ref()?.as_str() })
@@ -60,7 +64,7 @@ impl Scenario for SecurityPods {
             summary: "processes in pods have the promised user and no more privileges than promised, according to the kernel",
             needs: &[Capability::EnterPods],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(240),
+            deadline: HumanDuration::from_secs(420),
         }
     }
 
@@ -80,15 +84,41 @@ impl Scenario for SecurityPods {
         ctx.phase(Phase::Observe);
         ctx.view().complete().await;
         let snapshot = ctx.view().snapshot();
-        let chosen: Vec<(Promised<'_>, Option<Arc<Pod>>)> = promised(ctx.deployment())
-            .into_iter()
-            .map(|promised| (promised, choose(ctx, promised.workload, &snapshot)))
-            .collect();
-        let results = join_all(chosen.into_iter().map(|(promised, pod)| look_at(ctx, promised, pod))).await;
+        let mut looking = Vec::new();
+        for promised in promised(ctx.deployment()) {
+            looking.push(look_at_workload(ctx, promised, &snapshot));
+        }
+        let results = join_all(looking).await;
         ctx.phase(Phase::Judge);
-        results.into_iter().for_each(|result| ctx.record(result));
-        Ok(())
+        let mut removed = Ok(());
+        for (result, cleanup) in results {
+            ctx.record(result);
+            removed = removed.and(cleanup);
+        }
+        removed
     }
+}
+
+/// The result for a workload, and whether the pod that was created for it, if any, is gone.
+async fn look_at_workload(
+    ctx: &ScenarioContext,
+    promised: Promised<'_>,
+    snapshot: &Snapshot,
+) -> (CheckResult, Result<(), Error>) {
+    let check = ctx.check(names::CONFINEMENT, promised.promise);
+    let check = check.about(Subject::workload(&promised.workload.name.value)).when(Situation::NoFault);
+    if promised.workload.kind.is_serving() {
+        let pod = choose(ctx, promised.workload, snapshot);
+        return (look_at(ctx, &check, promised, pod).await, Ok(()));
+    }
+    let Some(idle) = IdlePod::of(ctx, promised.workload) else {
+        return (check.unknown(Finding::not_observed(NotObserved::NoReadyPod)), Ok(()));
+    };
+    let result = match idle.start().await {
+        Ok(pod) => look_at(ctx, &check, promised, Some(pod)).await,
+        Err(error) => check.unknown(Finding::message(error.to_string())),
+    };
+    (result, idle.remove().await)
 }
 
 /// One of the workload's pods, which all have the same template.
@@ -99,9 +129,7 @@ fn choose(ctx: &ScenarioContext, workload: &Workload, snapshot: &Snapshot) -> Op
     ctx.seed.choose(&format!("pod of {}", workload.name.value), &pods).cloned()
 }
 
-async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
-    let check = ctx.check(names::CONFINEMENT, promised.promise);
-    let check = check.about(Subject::workload(&promised.workload.name.value)).when(Situation::NoFault);
+async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
     let Some(pod) = pod else {
         return check.unknown(Finding::not_observed(NotObserved::NoReadyPod));
     };
@@ -126,7 +154,7 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pod: Option<Arc<
             }
         }
     }
-    judge(&check, confinement::compare(promised.security, &seen), unseen)
+    judge(check, confinement::compare(promised.security, &seen), unseen)
 }
 
 /// Any difference breaks the promise. It holds only if every container was inspected.
