@@ -175,6 +175,9 @@ pub enum MistakeKind {
         counted: String,
         allowed: String,
         wanted: String,
+        /// The Job or CronJob of which `wanted` includes one pod, if the other pods fit without it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        job: Option<String>,
     },
     /// A container's limit exceeds the maximum of a LimitRange.
     ExceededLimit {

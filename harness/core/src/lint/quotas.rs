@@ -12,7 +12,7 @@ use serde_json::Value;
 const ROUNDING: f64 = 1.000_001;
 
 impl<'a> Lint<'a, '_> {
-    /// Containers that omit a resource that a quota counts, and pods that exceed the quota.
+    /// Containers that omit a resource that a quota counts, and pods that exceed the quota, alone or while a job runs.
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let (namespace, spec) = (quota.namespace(), &quota.object["spec"]);
         let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
@@ -37,10 +37,13 @@ impl<'a> Lint<'a, '_> {
         let hard = || spec["hard"].as_object().into_iter().flatten();
         let exceeded = hard().filter_map(|(counted, most)| {
             let (wanted, most) = (self.wanted(namespace, counted)?, amount(most)?);
+            let job = self.largest_job(namespace, counted).filter(|_| wanted <= most * ROUNDING);
+            let wanted = wanted + job.map_or(0.0, |(_, more)| more);
             let mistake = || MistakeKind::ExceededQuota {
                 counted: counted.clone(),
                 allowed: plain(&spec["hard"][counted]),
                 wanted: format!("{wanted:.2}").replace(".00", ""),
+                job: job.map(|(name, _)| name.to_owned()),
             };
             (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, mistake())))
         });
@@ -52,13 +55,37 @@ impl<'a> Lint<'a, '_> {
         let workloads = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && it.is_serving());
         // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
+        workloads
+            .map(|workload| Some(self.wanted_by_pod(workload, counted)? * workload.initial_replicas() as f64))
+            .sum()
+    }
+
+    /// The Job or CronJob whose pod needs the most of a counted resource, with that amount. Room for one pod is enough,
+    /// since pods that a quota rejects are created once others have finished.
+    fn largest_job(&self, namespace: &str, counted: &str) -> Option<(&'a str, f64)> {
+        let workloads = self.manifests.all.iter().copied().filter_map(Workload::of);
+        let jobs = workloads.filter(|it| it.namespace == namespace && !it.is_serving() && runs_beside_services(it));
+        let amounts = jobs.filter_map(|job| Some((job.name, self.wanted_by_pod(&job, counted)?)));
+        amounts.max_by(|one, other| one.1.total_cmp(&other.1))
+    }
+
+    /// What one pod of a workload needs of a counted resource, with the defaults of LimitRanges.
+    fn wanted_by_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
         let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
-        let of_pod = |workload: &Workload<'a>| match (of, resource) {
-            (_, "pods") => Some(1.0),
-            ("requests" | "limits", "cpu" | "memory") => workload.containers().map(|it| stated(it, of, resource)).sum(),
-            _ => None,
+        let default = || {
+            let ranges = self.manifests.of_kind("LimitRange").filter(|it| it.namespace() == workload.namespace);
+            let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
+            // Which of several defaults applies is not defined.
+            items.filter_map(|item| default_of(item, of, resource)).min_by(f64::total_cmp)
         };
-        workloads.map(|workload| Some(of_pod(workload)? * workload.initial_replicas() as f64)).sum()
+        match (of, resource) {
+            (_, "pods") => Some(1.0),
+            ("requests" | "limits", "cpu" | "memory") => {
+                let default: Option<f64> = default();
+                workload.containers().map(|it| stated(it, of, resource).or(default)).sum()
+            }
+            _ => None,
+        }
     }
 
     /// Containers whose limits exceed the maximum of a LimitRange.
@@ -87,6 +114,21 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
+/// Whether a Job or CronJob starts by itself while the long-running pods exist.
+fn runs_beside_services(job: &Workload<'_>) -> bool {
+    let object = &job.manifest.object;
+    let hooks = object["metadata"]["annotations"]["helm.sh/hook"].as_str().unwrap_or_default();
+    let runs_alone = hooks.split(',').all(|hook| ["pre-install", "post-delete"].contains(&hook.trim()));
+    object["spec"]["suspend"] != true && !runs_alone
+}
+
+/// The request or limit that an item of a LimitRange gives containers without one.
+fn default_of(item: &Value, of: &str, resource: &str) -> Option<f64> {
+    let fields: &[&str] =
+        if of == "requests" { &["defaultRequest", "default", "max", "min"] } else { &["default", "max"] };
+    fields.iter().find_map(|field| amount(&item[*field][resource])).filter(|_| item["type"] == "Container")
+}
+
 /// Parses a quantity into cores, bytes or a count.
 pub(crate) fn amount(value: &Value) -> Option<f64> {
     value.as_str().map_or_else(|| value.as_f64(), quantity::parse)
@@ -100,4 +142,50 @@ fn plain(value: &Value) -> String {
 fn stated(container: &Value, of: &str, resource: &str) -> Option<f64> {
     let amounts = &container["resources"];
     amount(&amounts[of][resource]).or_else(|| amount(&amounts["limits"][resource]).filter(|_| of == "requests"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::manifests::Manifests;
+    use serde_json::json;
+
+    /// What is reported for a quota of 4 CPUs, a default limit of 1, a Deployment without limits and two equal Jobs.
+    fn exceeded(replicas: u32, of_job: &str, suspend: bool, hook: &str) -> Vec<(String, Option<String>)> {
+        let object = |kind: &str, name: &str, spec: Value| {
+            let metadata = json!({"name": name, "annotations": {"helm.sh/hook": hook}});
+            json!({"kind": kind, "metadata": metadata, "spec": spec})
+        };
+        let web = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
+        let job = json!({"spec": {"containers": [{"name": "job", "resources": {"limits": {"cpu": of_job}}}]}});
+        let all = Manifest::rendered(&[
+            object("ResourceQuota", "quota", json!({"hard": {"limits.cpu": "4"}})),
+            object("LimitRange", "limits", json!({"limits": [{"type": "Container", "default": {"cpu": "1"}}]})),
+            object("Deployment", "web", json!({"replicas": replicas, "template": web})),
+            object("Job", "seed", json!({"suspend": suspend, "template": job})),
+            object("CronJob", "backup", json!({"suspend": suspend, "jobTemplate": {"spec": {"template": job}}})),
+        ]);
+        let manifests = Manifests::of(&all);
+        let problems = Lint::of(&manifests).quota(&all[0]);
+        let found = problems.into_iter().map(|(_, problem)| match problem.kind {
+            MistakeKind::ExceededQuota { wanted, job, .. } => (wanted, job),
+            other => panic!("{other:?}"),
+        });
+        found.collect()
+    }
+
+    #[test]
+    fn a_quota_needs_room_for_one_pod_of_a_job_beside_the_services() {
+        let with_job = vec![("4.50".to_owned(), Some("backup".to_owned()))];
+        for (replicas, of_job, suspend, hook, expected) in [
+            (3, "1", false, "", vec![]),
+            (3, "1500m", false, "", with_job.clone()),
+            (3, "1500m", false, "pre-install,pre-upgrade", with_job),
+            (3, "1500m", false, "pre-install", vec![]),
+            (3, "1500m", true, "", vec![]),
+            (5, "1", false, "", vec![("5".to_owned(), None)]),
+        ] {
+            assert_eq!(exceeded(replicas, of_job, suspend, hook), expected, "{replicas} {of_job} {suspend} {hook}");
+        }
+    }
 }

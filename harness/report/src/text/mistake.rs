@@ -88,8 +88,9 @@ pub fn mistake(kind: &MistakeKind) -> String {
         MistakeKind::UncountedContainer { counted, container } => {
             format!("it restricts {counted}, which container {container} does not set: its pods are rejected")
         }
-        MistakeKind::ExceededQuota { counted, allowed, wanted } => {
-            format!("it limits {counted} to {allowed}, but its pods need {wanted}")
+        MistakeKind::ExceededQuota { counted, allowed, wanted, job } => {
+            let during = job.as_ref().map(|job| format!(" while the job {job} runs")).unwrap_or_default();
+            format!("it limits {counted} to {allowed}, but its pods need {wanted}{during}")
         }
         MistakeKind::ExceededLimit { resource, allowed, container, limit } => {
             format!("it limits {resource} to {allowed}, but container {container} has a limit of {limit}")
