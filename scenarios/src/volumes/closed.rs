@@ -6,7 +6,7 @@
 use super::own;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
-use gauntlet_cluster::{limit_range, own_pods};
+use gauntlet_cluster::limit_range;
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
@@ -56,15 +56,22 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     let policy = policy.to_owned();
     match (owner, stranger, engine) {
         (Some(message), ..) => check.unknown(Finding::not_observed(NotObserved::OwnerRefused { message })),
-        // Another pod has used up the quota since the owner was admitted, so the policy may not have been asked.
-        (None, Some(why), _) if own_pods::lacks_room(&why) => check.unknown(Finding::message(why)),
-        (None, Some(why), _) => check.held(Finding::message(why)),
+        (None, Some(why), _) if is_denial(&why) => check.held(Finding::message(why)),
+        // The request was throttled or exceeded a quota, for example: the policy may not have been asked.
+        (None, Some(why), _) => check.unknown(Finding::message(why)),
         (None, None, Engine::Absent) => check.not_judged(Finding::not_observed(NotObserved::NoPolicyEngine { policy })),
         (None, None, Engine::Works | Engine::WithoutPolicy) => {
             let policy_exists = engine == Engine::Works;
             check.broken(Finding::Volume { state: VolumeState::Open { policy, policy_exists } })
         }
     }
+}
+
+/// Whether an admission webhook or a ValidatingAdmissionPolicy denied a request. They choose their own status codes.
+fn is_denial(message: &str) -> bool {
+    [("admission webhook ", " denied the request"), ("ValidatingAdmissionPolicy ", " denied request")]
+        .iter()
+        .any(|(who, what)| message.contains(who) && message.contains(what))
 }
 
 /// Why the API server would refuse a pod with these labels that mounts the claim; `None` if it would admit it.
@@ -129,11 +136,14 @@ mod tests {
     #[test]
     fn only_a_refusal_of_the_stranger_alone_shows_that_a_volume_is_closed() {
         let check = Check::new("volumes.promises", "volumes-closed", "p");
-        let (taken, refused) = (None, Some("denied"));
+        let (taken, refused) = (None, Some("admission webhook \"validate.kyverno.svc\" denied the request: p"));
+        let built_in = Some("ValidatingAdmissionPolicy 'p' with binding 'b' denied request: not the owner");
         for (owner, stranger, engine, expected) in [
             (taken, refused, Engine::Works, Outcome::Held),
             (taken, refused, Engine::Absent, Outcome::Held),
+            (taken, built_in, Engine::Works, Outcome::Held),
             (refused, refused, Engine::Works, Outcome::Unknown),
+            (taken, Some("too many requests (429 TooManyRequests)"), Engine::Works, Outcome::Unknown),
             (taken, Some("pods \"a\" is forbidden: exceeded quota: q"), Engine::Works, Outcome::Unknown),
             (taken, taken, Engine::Works, Outcome::Broken),
             (taken, taken, Engine::WithoutPolicy, Outcome::Broken),
