@@ -18,7 +18,8 @@ patches:
         path: /spec/template/spec/initContainers
         value:
           - name: certificate
-            image: nginx:1.27
+            # On embedded clusters the image has the programs of the host, OpenSSL among them.
+            image: nats:2.12
             command:
               - sh
               - -c
