@@ -58,7 +58,7 @@
   },
   "data": {
     "pools.yaml": "topics:\n  job.default: default\n  job.batch: batch\n",
-    "timeouts.yaml": "dispatch_timeout_seconds: 30\nrunning_timeout_seconds: 30\nreconciler_interval_seconds: 5\n",
+    "timeouts.yaml": "dispatch_timeout_seconds: 30\nrunning_timeout_seconds: 60\nreconciler_interval_seconds: 5\n",
     "safety.yaml": "default: allow\nrules:\n  - topic: job.forbidden\n    decision: deny\n"
   }
 }

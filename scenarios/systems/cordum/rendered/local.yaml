@@ -76,7 +76,7 @@
 {
   "apiVersion": "v1",
   "data": {
-    "timeouts.yaml": "dispatch_timeout_seconds: 30\nrunning_timeout_seconds: 30\nreconciler_interval_seconds: 5\n"
+    "timeouts.yaml": "dispatch_timeout_seconds: 30\nrunning_timeout_seconds: 60\nreconciler_interval_seconds: 5\n"
   },
   "kind": "ConfigMap",
   "metadata": {

@@ -64,7 +64,7 @@ metadata:
 data:
   timeouts.yaml: |
     dispatch_timeout_seconds: 30
-    running_timeout_seconds: 30
+    running_timeout_seconds: 60
     reconciler_interval_seconds: 5
 ---
 apiVersion: v1

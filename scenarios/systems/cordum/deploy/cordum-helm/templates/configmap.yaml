@@ -9,7 +9,7 @@ data:
       job.batch: batch
   timeouts.yaml: |
     dispatch_timeout_seconds: 30
-    running_timeout_seconds: 30
+    running_timeout_seconds: 60
     reconciler_interval_seconds: 5
   safety.yaml: |
     default: allow
