@@ -1,5 +1,6 @@
-# What the Nexus Runtime's deployment document promises, as data. Every entry follows from the document's words. The label of the
-# pods, the name JWT_SECRET and the time limits, which it omits, were chosen here.
+# What the Nexus Runtime's deployment document promises, as data. It began as what `gauntlet init` proposed from
+# deploy/base; each entry was then checked against the document, and what that does not say was removed. The label of the pods, the
+# name JWT_SECRET and the time limits, which it omits, were chosen here.
 name: nexus
 title: Nexus Runtime
 document: nexus.md

@@ -5,7 +5,7 @@ metadata:
   name: scrape-me-says-the-deployment
   annotations:
     gauntlet.test/breaks: metrics
-    gauntlet.test/check: deployment.conformance/fields
+    gauntlet.test/check: deployment.conformance/scraped
 resources:
   - ../../../deploy/base
 patches:
