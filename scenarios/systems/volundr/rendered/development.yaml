@@ -117,6 +117,7 @@
     "CORS_ORIGINS": "*",
     "CREDENTIAL_STORE": "memory",
     "DATABASE_HOST": "postgres",
+    "DATABASE_MAX_POOL_SIZE": "20",
     "DATABASE_NAME": "volundr",
     "DATABASE_PORT": "5432",
     "IDENTITY_ADAPTER": "AllowAll",
