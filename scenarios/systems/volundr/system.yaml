@@ -443,6 +443,12 @@ objects:
     namespace: volundr
     has: {spec: {strategy: {type: Recreate}}}
     promise: sessions
+  - kind: ConfigMap
+    name: volundr
+    namespace: volundr
+    has: {data: {VAULT_ADDRESS: "*://*"}}
+    promise: credentials
+    overlays: [production]
   - kind: Deployment
     name: volundr
     namespace: volundr
@@ -494,7 +500,7 @@ objects:
     has:
       spec:
         targetRefs: [{kind: Gateway, name: sessions}]
-        jwt: {providers: [{}]}
+        jwt: {providers: [{remoteJWKS: {uri: "*://*"}}]}
     promise: tokens.sessions
     overlays: [production, alternatives, development]
   - kind: ConfigMap
@@ -556,15 +562,20 @@ objects:
     has: {spec: {template: {spec: {containers: [{securityContext: {readOnlyRootFilesystem: true}}]}}}}
     promise: security.root
     overlays: [production, alternatives, development]
-  # No container is without requests, and none without limits: `null` matches a field that is not set.
+  # Every container has requests of CPU and memory, and a limit of memory: `null` matches a field that is not set.
   - kind: Deployment
     namespace: volundr
-    lacks: {spec: {template: {spec: {containers: [{resources: {requests: null}}]}}}}
+    lacks: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: null}}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
   - kind: Deployment
     namespace: volundr
-    lacks: {spec: {template: {spec: {containers: [{resources: {limits: null}}]}}}}
+    lacks: {spec: {template: {spec: {containers: [{resources: {requests: {memory: null}}}]}}}}
+    promise: resources
+    overlays: [production, alternatives, development]
+  - kind: Deployment
+    namespace: volundr
+    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {memory: null}}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
   # Development has none of these. Their required contents are in separate tables, whose scenarios would have nothing to test
