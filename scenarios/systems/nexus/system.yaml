@@ -155,10 +155,10 @@ ingresses:
     routes:
       - {path: /, workload: nexus-runtime, port: 3000, slowResponses: true}
       - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
-    # The document has no amounts.
+    # The document has no amounts. Hundreds of seconds exceed the default of 60.
     annotations:
-      nginx.ingress.kubernetes.io/proxy-read-timeout: "*"
-      nginx.ingress.kubernetes.io/proxy-send-timeout: "*"
+      nginx.ingress.kubernetes.io/proxy-read-timeout: "*00"
+      nginx.ingress.kubernetes.io/proxy-send-timeout: "*00"
     promise: ingress
 
 monitoring:
