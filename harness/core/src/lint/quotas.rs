@@ -119,7 +119,9 @@ fn runs_beside_services(job: &Workload<'_>) -> bool {
     let object = &job.manifest.object;
     let hooks = object["metadata"]["annotations"]["helm.sh/hook"].as_str().unwrap_or_default();
     let runs_alone = hooks.split(',').all(|hook| ["pre-install", "post-delete"].contains(&hook.trim()));
-    object["spec"]["suspend"] != true && !runs_alone
+    let follows_deletion = object["metadata"]["annotations"]["argocd.argoproj.io/hook"] == "PostDelete";
+    let is_stopped = object["spec"]["suspend"] == true || object["spec"]["parallelism"] == 0;
+    !(runs_alone || follows_deletion || is_stopped)
 }
 
 /// The request or limit that an item of a LimitRange gives containers without one.
@@ -172,6 +174,16 @@ mod tests {
             other => panic!("{other:?}"),
         });
         found.collect()
+    }
+
+    #[test]
+    fn jobs_that_are_stopped_or_follow_the_deletion_need_no_room() {
+        for (hook, parallelism, expected) in [("PostSync", 1, true), ("PostDelete", 1, false), ("PostSync", 0, false)] {
+            let metadata = json!({"name": "job", "annotations": {"argocd.argoproj.io/hook": hook}});
+            let spec = json!({"parallelism": parallelism, "template": {"spec": {"containers": []}}});
+            let all = Manifest::rendered(&[json!({"kind": "Job", "metadata": metadata, "spec": spec})]);
+            assert_eq!(runs_beside_services(&Workload::of(&all[0]).unwrap()), expected, "{hook} {parallelism}");
+        }
     }
 
     #[test]
