@@ -1,7 +1,7 @@
 //! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
 
 use gauntlet_core::ingress::{CertificateProblem, IngressMistake};
-use gauntlet_core::manifests::certificate::first_in;
+use gauntlet_core::manifests::certificate::{self, first_in};
 use gauntlet_core::manifests::{Manifest, list};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::ring;
@@ -19,7 +19,7 @@ pub struct Host {
     pub ingress: String,
     pub namespace: String,
     pub name: String,
-    /// Whether an entry of `tls` names it. Otherwise it may be meant for plain HTTP.
+    /// Whether an entry of `tls` names it, perhaps with a wildcard. Otherwise it may be meant for plain HTTP.
     pub is_named: bool,
     /// The Secret of its `tls` entry, or else those of all entries.
     pub secrets: Vec<String>,
@@ -44,11 +44,12 @@ fn of_ingress(ingress: &Manifest) -> Vec<Host> {
     let host = |name: &str| {
         let is_it = |host: &Value| host.as_str().is_some_and(|host| host.eq_ignore_ascii_case(name));
         let own = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_it));
+        let mut patterns = list(spec, "tls").flat_map(|entry| list(entry, "hosts")).filter_map(Value::as_str);
         Host {
             ingress: ingress.name().to_owned(),
             namespace: ingress.namespace().to_owned(),
             name: name.to_owned(),
-            is_named: own.is_some(),
+            is_named: patterns.any(|pattern| certificate::covers(pattern, name)),
             secrets: match own {
                 Some(entry) => secret(entry).into_iter().collect(),
                 None => list(spec, "tls").filter_map(secret).collect(),
@@ -250,6 +251,14 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
         let problem = CertificateProblem::Expired { days_ago: 2 };
         assert_eq!(of("", "shop.example", 4_733_683_200), Some(IngressMistake::ServedCertificate { problem }));
         assert!(of("", "other.example", NOW).is_some());
+    }
+
+    #[test]
+    fn a_wildcard_names_the_hosts_below_it() {
+        let rules = json!([{"host": "shop.example"}, {"host": "www.shop.example"}]);
+        let spec = json!({"rules": rules, "tls": [{"hosts": ["*.shop.example"], "secretName": "all"}]});
+        let found = hosts(&[json!({"kind": "Ingress", "metadata": {"name": "shop"}, "spec": spec})]);
+        assert_eq!(found.iter().map(|host| host.is_named).collect::<Vec<bool>>(), [false, true]);
     }
 
     #[test]

@@ -114,11 +114,12 @@ impl<'a> Proxy<'a> {
         if started.as_ref().is_ok_and(|is_up| *is_up) {
             return Ok(Ok(proxy));
         }
-        let Some(complaint) = proxy.complaint().await else {
-            return Err(started.err().unwrap_or_else(|| Error::harness("the ingress proxy does not start")));
-        };
+        let complaint = proxy.complaint().await;
         proxy.remove().await?;
-        Ok(Err(complaint))
+        match complaint {
+            Some(complaint) => Ok(Err(complaint)),
+            None => Err(started.err().unwrap_or_else(|| Error::harness("the ingress proxy does not start"))),
+        }
     }
 
     /// Starts a Traefik at that place with these settings of its provider `file`.

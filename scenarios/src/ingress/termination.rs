@@ -58,7 +58,8 @@ impl Termination {
 
     /// The TLS settings of nginx.
     pub fn settings(&self, objects: &[Value]) -> Tls {
-        Tls { versions: tls_versions::configured(objects), hosts: self.own.keys().cloned().collect() }
+        let versions = tls_versions::configured(objects).filter(|versions| tls_versions::is_valid(versions));
+        Tls { versions, hosts: self.own.keys().cloned().collect() }
     }
 
     /// The files that those settings name.

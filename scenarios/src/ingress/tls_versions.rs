@@ -21,12 +21,22 @@ pub fn configured(objects: &[Value]) -> Option<String> {
     Some(found.object["data"]["ssl-protocols"].as_str().unwrap_or(DEFAULT).to_owned())
 }
 
+/// Whether nginx accepts this as the value of `ssl_protocols`. Nothing else is written to its configuration.
+pub fn is_valid(versions: &str) -> bool {
+    const KNOWN: [&str; 6] = ["SSLv2", "SSLv3", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
+    !versions.trim().is_empty() && versions.split_whitespace().all(|version| KNOWN.contains(&version))
+}
+
 /// Whether the versions that nginx `accepted` in handshakes are the wanted ones. The finding says whether they come from
 /// the manifests or from the controller's default.
 ///
 /// # Errors
-/// nginx refused a version that it is configured with, so that its TLS library decided and not the deployment.
+/// The configured value is invalid, or nginx refused a version that it is configured with: the handshakes then say
+/// nothing about the deployment.
 pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Result<(Outcome, Finding), String> {
+    if let Some(invalid) = configured.filter(|versions| !is_valid(versions)) {
+        return Err(format!("`ssl-protocols` of the ConfigMap {} is invalid: `{invalid}`", CONFIG_MAP.1));
+    }
     let versions = |text: &str| text.split_whitespace().map(str::to_owned).collect::<BTreeSet<String>>();
     let enabled = versions(configured.unwrap_or(DEFAULT));
     if let Some(refused) = enabled.iter().find(|version| version.starts_with("TLS") && !accepted.contains(version)) {
@@ -70,6 +80,17 @@ mod tests {
             let accepted: Vec<String> = found.split(' ').map(str::to_owned).collect();
             let seen = Finding::TlsVersions { found, is_default, wanted: wanted_instead };
             assert_eq!(judge(wanted, configured, &accepted), Ok((expected, seen)), "{wanted} {configured:?}");
+        }
+    }
+
+    #[test]
+    fn only_known_versions_are_valid() {
+        for (versions, expected) in
+            [(DEFAULT, true), ("TLSv1.2 TLSv1.3;", false), ("TLSv1.2; include a", false), (" ", false)]
+        {
+            assert_eq!(is_valid(versions), expected, "{versions}");
+            let accepted = ["TLSv1.2".to_owned(), "TLSv1.3".to_owned()];
+            assert_eq!(judge(DEFAULT, Some(versions), &accepted).is_ok(), expected, "{versions}");
         }
     }
 

@@ -1,6 +1,7 @@
 //! A harness pod in place of a cluster component: in its namespace, with the labels that policies select. An agent
 //! container always runs beside the stand-in program and sends requests to it.
 
+use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
@@ -88,7 +89,9 @@ impl<'a> ComponentPod<'a> {
             let amounts = |cpu: &str, memory: &str| json!({"cpu": cpu, "memory": memory});
             container["resources"] = json!({"requests": amounts("20m", "64Mi"), "limits": amounts("200m", "256Mi")});
         }
-        let metadata = json!({"name": name, "namespace": namespace, "labels": labels});
+        let mut metadata = json!({"name": name, "namespace": namespace, "labels": labels});
+        // With this label, `remove` keeps another owner's objects of the same name.
+        metadata["labels"][RUN_LABEL] = json!(ctx.run.as_str());
         let settings = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings});
         let keys =
             keys.map(|keys| json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": keys}));
@@ -107,7 +110,12 @@ impl<'a> ComponentPod<'a> {
         let component =
             Self { ctx, name, objects: own.into_iter().chain(keys).chain([settings, pod]).collect(), namespace };
         let objects = component.objects.clone();
-        own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress()).await?;
+        let created = own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress());
+        if let Err(error) = created.await {
+            // The Secret may exist already. If it cannot be deleted now, the run's cleanup tries again.
+            let _ = component.remove().await;
+            return Err(error);
+        }
         Ok(component)
     }
 
