@@ -139,8 +139,7 @@ impl Provider for Embedded {
     }
 
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
-        let program =
-            std::env::current_exe().map_err(|error| Error::harness(format!("cannot find this program: {error}")))?;
+        let program = startable(std::env::current_exe())?;
         let mut config = Config::new(&wanted.id, wanted.workers).with_control_plane();
         let capacity = room::capacity(Amounts::requested(&wanted.objects));
         config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
@@ -315,6 +314,16 @@ fn convert_error(error: gauntlet_embedded::Error) -> Error {
     remedy.into_iter().fold(converted, Error::hint)
 }
 
+/// The path of this program, which clusters start again as their server and in their pods.
+fn startable(program: std::io::Result<PathBuf>) -> Result<PathBuf, Error> {
+    let program = program.map_err(|error| Error::harness(format!("cannot find this program: {error}")))?;
+    if program.exists() {
+        return Ok(program);
+    }
+    Err(Error::harness(format!("this program was replaced or removed during the run: {}", program.display()))
+        .hint("run it again; to build or upgrade Gauntlet during a run, start the run from a copy"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -344,6 +353,13 @@ mod tests {
         let extension = object("apiregistration.k8s.io/v1", "APIService");
         let adapted = Embedded::default().adapt(vec![settings.clone(), extension, policy.clone()], &[]);
         assert_eq!(adapted, [settings, policy]);
+    }
+
+    #[test]
+    fn a_program_that_was_replaced_is_named_as_the_cause() {
+        assert!(startable(std::env::current_exe()).is_ok());
+        let error = startable(Ok(PathBuf::from("/usr/bin/gauntlet (deleted)"))).unwrap_err();
+        assert!(error.message.contains("replaced or removed during the run"), "{error}");
     }
 
     #[test]
