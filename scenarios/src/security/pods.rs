@@ -115,7 +115,8 @@ async fn look_at_workload(
         return (check.unknown(Finding::not_observed(NotObserved::NoReadyPod)), Ok(()));
     };
     let result = match idle.start().await {
-        Ok(pod) => look_at(ctx, &check, promised, Some(pod)).await,
+        Ok(Ok(pod)) => look_at(ctx, &check, promised, Some(pod)).await,
+        Ok(Err(container)) => check.not_judged(Finding::not_observed(NotObserved::ImageWithoutSleep { container })),
         Err(error) => check.unknown(Finding::message(error.to_string())),
     };
     (result, idle.remove().await)

@@ -56,6 +56,8 @@ pub enum NotObserved {
     SlowRequests { sent: u32, within_us: u64, per_second: u32 },
     /// An idle connection was closed, with the client's error. nginx would have kept it open.
     ConnectionEnded { url: String, message: String },
+    /// The image of a job's container determines its user or group, and has no `sleep` to keep it running.
+    ImageWithoutSleep { container: String },
     /// The server did not delay its response on request, which only a stand-in does.
     ResponseNotDelayed { url: String },
     /// Properties that TLS clients could not determine, each with the client's error, if there was one.

@@ -82,6 +82,11 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::ConnectionEnded { url, message } => {
             return format!("{url}: {message}, and nginx would have waited");
         }
+        NotObserved::ImageWithoutSleep { container } => {
+            return format!(
+                "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, it is inspected without that"
+            );
+        }
         NotObserved::ResponseNotDelayed { url } => {
             return format!("{url} did not delay its response: only a stand-in does so on request");
         }

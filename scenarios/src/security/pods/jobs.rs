@@ -53,16 +53,19 @@ impl<'a> IdlePod<'a> {
         Some(Self { ctx, object: json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}) })
     }
 
-    /// Creates the pod, and waits until its containers run.
+    /// Creates the pod, and waits until its containers run. The inner error names a container whose image has no `sleep`.
     ///
     /// # Errors
     /// The pod was refused, or does not run.
-    pub(super) async fn start(&self) -> Result<Arc<Pod>, Error> {
+    pub(super) async fn start(&self) -> Result<Result<Arc<Pod>, String>, Error> {
         let (ctx, objects) = (self.ctx, vec![self.object.clone()]);
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await?;
         let runs = |snapshot: &Snapshot| match self.find(snapshot) {
-            Some(pod) if ready::is_ready(&pod) => Ok(pod),
-            Some(pod) => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
+            Some(pod) if ready::is_ready(&pod) => Ok(Ok(pod)),
+            Some(pod) => match without_sleep(&pod) {
+                Some(container) => Ok(Err(container)),
+                None => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
+            },
             None => Err("it does not exist".to_owned()),
         };
         ctx.view().until("an idle pod from the job's template to run", RUNNING_WITHIN, ctx.progress(), runs).await
@@ -88,6 +91,17 @@ impl<'a> IdlePod<'a> {
         };
         snapshot.pods.iter().find(is_it).cloned()
     }
+}
+
+/// A container that did not start because the runtime did not find `sleep` in its image.
+fn without_sleep(pod: &Pod) -> Option<String> {
+    let mut statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
+    let lacking = statuses.find(|status| {
+        let ended = status.state.as_ref().and_then(|state| state.terminated.as_ref());
+        let message = ended.and_then(|ended| ended.message.as_deref());
+        message.is_some_and(|message| message.contains("sleep") && message.contains("executable file not found"))
+    });
+    lacking.map(|status| status.name.clone())
 }
 
 /// The `spec` of an idle pod from that of a template. Init containers become regular ones, so that they are inspected.
@@ -136,6 +150,18 @@ fn only(object: &Value, fields: &[&str]) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_missing_program_shows_that_an_image_has_no_sleep() {
+        let missing = r#"unable to start container process: exec: "sleep": executable file not found in $PATH"#;
+        for (message, expected) in [(missing, Some("save")), ("no space left on device", None)] {
+            let state = json!({"terminated": {"exitCode": 128, "reason": "StartError", "message": message}});
+            let status =
+                json!({"name": "save", "image": "", "imageID": "", "ready": false, "restartCount": 0, "state": state});
+            let pod: Pod = serde_json::from_value(json!({"status": {"containerStatuses": [status]}})).unwrap();
+            assert_eq!(without_sleep(&pod).as_deref(), expected, "{message}");
+        }
+    }
 
     #[test]
     fn an_idle_pod_has_the_privileges_of_the_template_and_none_of_its_work() {
