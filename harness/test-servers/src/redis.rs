@@ -9,6 +9,16 @@ use super::{Pki, Process, await_that, free_port, strings};
 
 pub const PASSWORD: &str = "correct-horse";
 
+/// `cluster-node-timeout`, short so that failovers are quick.
+const NODE_TIMEOUT_MS: &str = "1000";
+
+/// The same while the cluster forms. A node gives up a handshake after that time and does not repeat it, and
+/// `redis-cli --cluster create` then waits forever.
+const FORMING_TIMEOUT_MS: &str = "15000";
+
+/// The deadline of one `redis-cli` command.
+const CLI_TIMEOUT: &str = "120s";
+
 pub struct Node {
     pub port: u16,
     pub bus: u16,
@@ -31,12 +41,14 @@ impl Cluster {
         let nodes = (0..primaries * (1 + replicas)).map(|number| start_node(number, &pki, persistent)).collect();
         let cluster = Self { nodes, pki, persistent };
         cluster.await_ping();
+        cluster.set_node_timeout(FORMING_TIMEOUT_MS);
         let nodes: Vec<String> = cluster.nodes.iter().map(|node| format!("127.0.0.1:{}", node.port)).collect();
         let mut args = strings(&["--cluster", "create"]);
         args.extend(nodes);
         args.extend(strings(&["--cluster-replicas", &replicas.to_string(), "--cluster-yes"]));
         let output = cluster.cli(0, &args.iter().map(String::as_str).collect::<Vec<_>>());
         assert!(output.contains("[OK] All 16384 slots covered"), "{output}");
+        cluster.set_node_timeout(NODE_TIMEOUT_MS);
         cluster.await_links(replicas * primaries);
         cluster
     }
@@ -52,7 +64,8 @@ impl Cluster {
 
     /// Runs redis-cli against one node and returns its output.
     pub fn cli(&self, node: usize, args: &[&str]) -> String {
-        let output = Command::new("redis-cli")
+        let output = Command::new("timeout")
+            .args([CLI_TIMEOUT, "redis-cli"])
             .args(["-h", "127.0.0.1", "-p", &self.nodes[node].port.to_string(), "--no-auth-warning", "-a", PASSWORD])
             .args(["--tls", "--cacert", &self.pki.file("ca.crt")])
             .args(["--cert", &self.pki.file("client.crt"), "--key", &self.pki.file("client.key")])
@@ -80,6 +93,12 @@ impl Cluster {
 
     pub fn is_primary(&self, node: usize) -> bool {
         self.cli(node, &["ROLE"]).starts_with("master")
+    }
+
+    fn set_node_timeout(&self, milliseconds: &str) {
+        for node in 0..self.nodes.len() {
+            assert_eq!(self.cli(node, &["CONFIG", "SET", "cluster-node-timeout", milliseconds]).trim(), "OK");
+        }
     }
 
     fn await_ping(&self) {
@@ -139,7 +158,7 @@ fn launch(number: usize, folder: &TempDir, port: u16, bus: u16, pki: &Pki, persi
         "--cluster-port",
         &bus,
         "--cluster-node-timeout",
-        "1000",
+        NODE_TIMEOUT_MS,
         "--cluster-announce-hostname",
         "localhost",
         "--cluster-preferred-endpoint-type",
