@@ -230,8 +230,8 @@ impl RunModel {
             caveats
                 .push(format!("{} of {all} promises are unconfirmed and affect no verdict: {ids}", unconfirmed.len()));
         }
-        let ids = header.accepted.iter().filter(|accepted| self.holds_again(accepted)).map(|it| it.promise.as_str());
-        let ids: Vec<&str> = ids.collect();
+        let ids = header.accepted.iter().filter(|accepted| self.holds_again(accepted)).map(scope);
+        let ids: Vec<String> = ids.collect();
         if !ids.is_empty() {
             caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
         }
@@ -290,6 +290,12 @@ impl RunModel {
     pub fn count(&self, word: &str) -> usize {
         self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word).count()
     }
+}
+
+/// The promise of an accepted failure, with the check and the subject to which it is limited.
+fn scope(accepted: &Accepted) -> String {
+    let limits: Vec<&str> = [&accepted.check, &accepted.subject].into_iter().flatten().map(String::as_str).collect();
+    if limits.is_empty() { accepted.promise.clone() } else { format!("{} ({})", accepted.promise, limits.join(" of ")) }
 }
 
 impl ScenarioOutcome {

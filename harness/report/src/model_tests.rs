@@ -326,3 +326,17 @@ fn scenarios_without_a_verdict_are_known() {
     let events = [header(&["a", "b"]), finished("a", held.judge(), held)];
     assert_eq!(RunModel::of(&events.map(|event| Record::new(0, event))).unjudged(), ["b"]);
 }
+
+#[test]
+fn an_accepted_failure_is_named_with_its_check_and_subject() {
+    for (check, subject, expected) in [
+        (None, None, "jobs"),
+        (Some("node.loss/jobs-end-once"), None, "jobs (node.loss/jobs-end-once)"),
+        (Some("pod.kill/messages-intact"), Some("nats"), "jobs (pod.kill/messages-intact of nats)"),
+    ] {
+        let (check, subject) = (check.map(str::to_owned), subject.map(str::to_owned));
+        let accepted =
+            Accepted { promise: "jobs".into(), check, subject, reason: String::new(), link: None, until: None };
+        assert_eq!(scope(&accepted), expected);
+    }
+}

@@ -891,7 +891,6 @@ accepted:
   - {<<: *jobs-are-lost, check: node.loss/jobs-end-once}
   - {<<: *jobs-are-lost, check: node.freeze/jobs-end-once}
   - {<<: *jobs-are-lost, check: node.isolation/jobs-end-once}
-  - {<<: *jobs-are-lost, check: store.power-loss/jobs-end-once}
   - promise: kubernetes.keeps-data
     subject: nats
     overlays: [helm]
