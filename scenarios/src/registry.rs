@@ -106,9 +106,7 @@ mod tests {
                 let judges = deployment.judges();
                 let unknown = judges.values().flatten().find(|scenario| !names.contains(scenario.as_str()));
                 assert_eq!(unknown, None, "{system}");
-                // Some symptoms appear only with programs that are not public.
-                let promises = deployment.promises().filter(|promise| !promise.id.starts_with("troubleshooting"));
-                for promise in promises {
+                for promise in deployment.promises() {
                     let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
                     let is_judged = elsewhere || judges.contains_key(promise.id.as_str());
                     assert!(is_judged, "nothing judges {} of {system} {}", promise.id.value, deployment.overlay_name);

@@ -221,6 +221,7 @@ workloads:
     ports:
       - {name: http, port: 8000}
     probe: {http: {port: 8000, path: /ready}}
+    service: athena-knowledge
     promise: health
   - name: hermes
     kind: Deployment
@@ -426,6 +427,16 @@ troubleshooting:
     seen: no-endpoints
     promise: troubleshooting.service
     overlays: [production, printed, staging]
+  # In canary Zeus has no pods, so its Service has no endpoints to lose.
+  - symptom: Service not reachable
+    cause:
+      kind: Service
+      name: athena-knowledge
+      namespace: kosmos-core
+      spec: {selector: {app: athena}}
+    seen: no-endpoints
+    promise: troubleshooting.service
+    overlays: [canary]
   - symptom: Node NotReady
     seen: node-not-ready
     promise: troubleshooting.node
