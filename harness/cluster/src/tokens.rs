@@ -146,9 +146,9 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
     objects.iter().filter(has_it).map(name).collect()
 }
 
-/// The token checks whose enforcing program really runs.
+/// The token checks by pods of the deployment whose enforcing program really runs.
 pub fn checked(deployment: Deployment<'_>) -> impl Iterator<Item = &TokenCheck> {
-    deployment.tokens().filter(move |check| {
+    deployment.tokens().filter(|check| check.gateway.is_none()).filter(move |check| {
         let promise = deployment.contract.promise(check.promise.as_str());
         promise.is_some_and(|promise| deployment.contract.absent_program(promise).is_none())
     })

@@ -2,6 +2,7 @@
 //! (`security.access`); mutual TLS of stores (`security.tls`); and requests without a valid token (`security.tokens`).
 
 mod access;
+mod gateway;
 mod pods;
 mod tls;
 mod tokens;

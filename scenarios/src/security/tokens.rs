@@ -3,7 +3,9 @@
 //! prove nothing.
 //!
 //! The issuer is not part of the deployment, which is given a key of the run in place of the issuer's: see [`tokens`].
+//! Where a Gateway checks tokens, the requests go to an Envoy in its place: see [`gateway`].
 
+use super::gateway::{self, Gateway};
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
@@ -17,7 +19,6 @@ use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
-use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,6 +30,9 @@ const AT_ONCE: usize = 16;
 /// Request timeout. The pod that checks tokens already has the keys.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
+/// NetworkPolicies admit a new pod with a delay.
+const ADMITTED_WITHIN: Duration = Duration::from_secs(30);
+
 pub struct SecurityTokens;
 
 impl Scenario for SecurityTokens {
@@ -38,7 +42,7 @@ impl Scenario for SecurityTokens {
             summary: "requests without a token, or with one that is not valid, are refused, and those with a valid one served",
             needs: &[],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(240),
+            deadline: HumanDuration::from_secs(420),
         }
     }
 
@@ -55,7 +59,8 @@ impl Scenario for SecurityTokens {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let promised: Vec<&TokenCheck> = tokens::checked(ctx.deployment()).collect();
-        if promised.is_empty() {
+        let gateways = gateway::promised(ctx.deployment());
+        if promised.is_empty() && gateways.is_empty() {
             ctx.inapplicable(Inapplicable::TokensNotChecked);
             return Ok(());
         }
@@ -66,6 +71,9 @@ impl Scenario for SecurityTokens {
         let mut results = Vec::new();
         for check in promised {
             results.push(check_tokens(ctx, keys, check).await?);
+        }
+        for (gateway, promised) in gateways {
+            results.extend(check_gateway(ctx, keys, gateway, &promised).await?);
         }
         ctx.phase(Phase::Judge);
         results.into_iter().for_each(|result| ctx.record(result));
@@ -85,9 +93,13 @@ struct Exchange {
     status: Result<u16, String>,
 }
 
-async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<CheckResult, Error> {
+fn check_of(ctx: &ScenarioContext, promised: &TokenCheck) -> Check {
     let check = ctx.check(names::TOKENS_REQUIRED, promised.promise.as_str());
-    let check = check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault);
+    check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault)
+}
+
+async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<CheckResult, Error> {
+    let check = check_of(ctx, promised);
     let Some(workload) = ctx.deployment().workload(promised.workload.as_str()) else {
         return Ok(check.unknown(Finding::not_observed(NotObserved::NoReadyPod)));
     };
@@ -96,21 +108,70 @@ async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck)
     if pods.is_empty() {
         return Ok(check.unknown(Finding::not_observed(NotObserved::NoReadyPod)));
     }
+    let pods: Vec<(String, String)> =
+        pods.iter().map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect();
+    let ports: Vec<Port<'_>> =
+        pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: promised.port }).collect();
+    let has_key = !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty();
+    Ok(judge(&check, &ask_all(ctx, keys, promised, has_key, &ports).await?))
+}
+
+/// Tests the entries of one Gateway through an Envoy in its place.
+async fn check_gateway(
+    ctx: &ScenarioContext,
+    keys: &Keys,
+    gateway: Gateway<'_>,
+    promised: &[&TokenCheck],
+) -> Result<Vec<CheckResult>, Error> {
+    let proxy = match gateway.start(ctx, promised, &keys.published()).await? {
+        Ok(proxy) => proxy,
+        Err(why) => {
+            return Ok(promised.iter().map(|it| check_of(ctx, it).not_judged(Finding::message(&why))).collect());
+        }
+    };
+    let mut results = Vec::new();
+    for &promised in promised {
+        let ports = [proxy.port(gateway::PORT)];
+        // Only the control is awaited. If it never gets an answer, the requests below show that.
+        let valid = promised.header_value(&keys.token(promised, Flaw::None)?);
+        let header = Some((promised.header.as_str(), valid.as_str()));
+        let path = promised.paths.first().map_or("/", |path| path.as_str());
+        let look = async || match forward::status(ctx.access(), ports[0], path, header, ANSWERS_WITHIN).await {
+            Ok(status) if status < 500 => Ok(()),
+            Ok(status) => Err(format!("status {status}")),
+            Err(error) => Err(error.message),
+        };
+        let _ = ctx.poll_until(&format!("an answer on {path}"), ADMITTED_WITHIN, look).await;
+        let asked = ask_all(ctx, keys, promised, true, &ports).await?;
+        results.push(judge(&check_of(ctx, promised), &asked));
+    }
+    proxy.remove().await?;
+    Ok(results)
+}
+
+/// Requests every path at every port, without a token and with each of [`flaws`].
+async fn ask_all(
+    ctx: &ScenarioContext,
+    keys: &Keys,
+    promised: &TokenCheck,
+    has_key: bool,
+    ports: &[Port<'_>],
+) -> Result<Vec<Exchange>, Error> {
     let mut headers = vec![(None, None)];
-    for flaw in flaws(promised, !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty()) {
+    for flaw in flaws(promised, has_key) {
         headers.push((Some(flaw), Some(promised.header_value(&keys.token(promised, flaw)?))));
     }
     let free = Semaphore::new(AT_ONCE);
     let mut asking = Vec::new();
-    for pod in &pods {
+    for port in ports {
         for path in &promised.paths {
             for (shown, value) in &headers {
                 let header = value.as_deref().map(|value| (promised.header.as_str(), value));
-                asking.push(ask(ctx, &free, pod, promised.port, path.as_str(), *shown, header));
+                asking.push(ask(ctx, &free, *port, path.as_str(), *shown, header));
             }
         }
     }
-    Ok(judge(&check, &join_all(asking).await))
+    Ok(join_all(asking).await)
 }
 
 /// The tokens to try. A valid one exists only if the deployment trusts the run's key as the issuer's.
@@ -127,18 +188,15 @@ fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<Flaw> {
 async fn ask(
     ctx: &ScenarioContext,
     free: &Semaphore,
-    pod: &Pod,
-    number: u16,
+    port: Port<'_>,
     path: &str,
     shown: PresentedToken,
     header: Option<(&str, &str)>,
 ) -> Exchange {
     // The semaphore is never closed.
     let _place = free.acquire().await;
-    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
-    let port = Port { namespace: &namespace, pod: &name, number };
     let status = forward::status(ctx.access(), port, path, header, ANSWERS_WITHIN).await;
-    Exchange { path: path.to_owned(), shown, status: status.map_err(|error| error.message), pod: name }
+    Exchange { path: path.to_owned(), shown, status: status.map_err(|error| error.message), pod: port.pod.to_owned() }
 }
 
 /// The evaluation of one response.

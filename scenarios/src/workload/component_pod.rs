@@ -3,6 +3,7 @@
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces};
@@ -142,6 +143,11 @@ impl<'a> ComponentPod<'a> {
         let place = self.place(container);
         let previous = exec::logs(self.ctx.access(), place, true, Some(LAST_LINES)).await;
         previous.or(exec::logs(self.ctx.access(), place, false, Some(LAST_LINES)).await).ok()
+    }
+
+    /// A port of the pod, for port forwarding.
+    pub fn port(&self, number: u16) -> Port<'_> {
+        Port { namespace: &self.namespace, pod: &self.name, number }
     }
 
     fn place<'p>(&'p self, container: &'p str) -> ContainerRef<'p> {

@@ -224,6 +224,26 @@ tokens:
     keys: https://login.example.com/keys
     promise: tokens.api
     overlays: [production, alternatives]
+  - name: session-a
+    workload: session-a
+    port: 8081
+    gateway: sessions
+    paths: [/a, /a/files]
+    issuer: https://login.example.com
+    audience: volundr
+    keys: https://login.example.com/keys
+    promise: tokens.sessions
+    overlays: [production, alternatives]
+  - name: session-b
+    workload: session-b
+    port: 8081
+    gateway: sessions
+    paths: [/b, /b/files]
+    issuer: https://login.example.com
+    audience: volundr
+    keys: https://login.example.com/keys
+    promise: tokens.sessions
+    overlays: [production, alternatives]
 
 # Names, ports and replicas are not from the checklist: scenarios need them to find the pods and to know the steady state.
 workloads:

@@ -15,6 +15,9 @@ pub struct TokenCheck {
     pub name: Located<String>,
     pub workload: Ref,
     pub port: u16,
+    /// The Gateway, in the workload's namespace, that checks tokens in front of it. Without it, the pods check them.
+    #[serde(default)]
+    pub gateway: Option<String>,
     /// Paths that require a token, such as `/api/orders`.
     pub paths: Vec<Located<String>>,
     /// The header that carries the token: with the prefix `Bearer` in `Authorization`, bare in any other header.

@@ -1,0 +1,15 @@
+# The policy names no audience, so a token that the issuer made for another program opens a session.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: sessions-for-any-audience
+  annotations:
+    gauntlet.test/breaks: tokens.sessions
+    gauntlet.test/check: security.tokens/tokens-required
+resources:
+  - ../../../deploy/production
+patches:
+  - target: {kind: SecurityPolicy, name: sessions}
+    patch: |
+      - op: remove
+        path: /spec/jwt/providers/0/audiences
