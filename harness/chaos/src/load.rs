@@ -1,4 +1,4 @@
-//! Simulates CPU load on a workload's pods until its autoscaler observes it. Healing restores the replica count.
+//! Simulates load on a workload's pods until its autoscaler observes it. Healing restores the replica count.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -49,6 +49,16 @@ impl Scaled {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
+    /// Scales back down and replaces the load of an active [`LoadPods`], whose healing removes this one too. `cpu` and
+    /// `memory` are percentages of the requests.
+    ///
+    /// # Errors
+    /// The cluster does not respond.
+    pub async fn reload(&self, cluster: &dyn gauntlet_cluster::Cluster, cpu: u32, memory: u32) -> Result<(), Error> {
+        self.restore(cluster).await?;
+        cluster.pod_load()?.load(&self.load_id(), &self.namespace, &self.labels, cpu, Some(memory)).await
+    }
+
     /// Removes the load and scales back down. An autoscaler would wait for minutes first.
     pub(crate) async fn restore(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         self.unload(cluster).await?;
@@ -79,13 +89,21 @@ pub struct LoadPods {
     autoscaler: String,
     /// Percent of the pods' CPU request.
     percent: u32,
+    /// Percent of their memory request.
+    memory_percent: Option<u32>,
 }
 
 impl LoadPods {
     pub const NEEDS: Capability = Capability::LoadPods;
 
     pub fn new(scaled: Scaled, autoscaler: impl Into<String>, percent: u32) -> Self {
-        Self { scaled, autoscaler: autoscaler.into(), percent }
+        Self { scaled, autoscaler: autoscaler.into(), percent, memory_percent: None }
+    }
+
+    /// Also simulates memory usage, in percent of the request.
+    #[must_use]
+    pub fn with_memory(self, percent: u32) -> Self {
+        Self { memory_percent: Some(percent), ..self }
     }
 
     /// The CPU utilization last observed by the autoscaler, in percent.
@@ -111,7 +129,8 @@ impl Fault for LoadPods {
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let Scaled { namespace, labels, .. } = &self.scaled;
-        fault_context.cluster.pod_load()?.load(&self.scaled.load_id(), namespace, labels, self.percent).await
+        let id = self.scaled.load_id();
+        fault_context.cluster.pod_load()?.load(&id, namespace, labels, self.percent, self.memory_percent).await
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {

@@ -116,6 +116,7 @@ names! {
     SYMPTOM_GOES = "symptom-goes",
     SYMPTOM_SHOWS = "symptom-shows",
     TARGET_SCRAPED = "target-scraped",
+    THRESHOLDS = "thresholds",
     TIMEOUTS_AS_SET = "timeouts-as-set",
     TLS_VERSIONS = "tls-versions",
     TOKENS_REQUIRED = "tokens-required",

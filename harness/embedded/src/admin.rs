@@ -458,7 +458,7 @@ mod tests {
         assert!(refusal(client.stop_scheduler().await).contains("asked to stop the scheduler"));
         assert!(refusal(client.stop_api().await).contains("asked to stop the API server"));
         client.start_api().await.unwrap();
-        let load = Load { namespace: "ns".into(), labels: Default::default(), percent: 300 };
+        let load = Load { namespace: "ns".into(), labels: Default::default(), percent: 300, memory_percent: None };
         client.load_pods("l", load).await.unwrap();
         client.unload_pods("l").await.unwrap();
         let fault = TrafficFault {

@@ -146,8 +146,9 @@ impl PodLoad for Running {
         namespace: &str,
         labels: &BTreeMap<String, String>,
         percent: u32,
+        memory_percent: Option<u32>,
     ) -> Result<(), Error> {
-        let load = Load { namespace: namespace.to_owned(), labels: labels.clone(), percent };
+        let load = Load { namespace: namespace.to_owned(), labels: labels.clone(), percent, memory_percent };
         with_timeout(format!("cannot put load on pods of {namespace}"), self.admin().load_pods(id, load)).await
     }
 

@@ -1,10 +1,10 @@
 //! `autoscaler.load`: simulates high CPU usage in every workload that is scaled on CPU, all at once. Each autoscaler
 //! must scale up to its maximum, and all pods must become ready, which shows that quotas, nodes and placement rules
-//! allow for them.
+//! allow for them. Then the promised [`thresholds`] are tested.
 
-use super::pace;
 use super::replicas::ReplicaHistory;
 use super::target::{Target, has_autoscaler, targets, timed_out};
+use super::{pace, thresholds};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
@@ -41,7 +41,7 @@ impl Scenario for AutoscalerLoad {
             summary: "pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready",
             needs: &[LoadPods::NEEDS],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(900),
+            deadline: HumanDuration::from_secs(1200),
         }
     }
 
@@ -86,10 +86,15 @@ impl Scenario for AutoscalerLoad {
             join_all(watched.iter().map(|(target, history)| target.watch(ctx, history))).await;
             Ok(())
         };
-        tokio::select! {
+        let observed = tokio::select! {
             biased;
             (never, ..) = select_all(follow.collect::<Vec<_>>()) => match never {},
-            observed = ctx.with_faults(faults, &control, observe) => observed.map(drop),
+            observed = ctx.with_faults(faults, &control, observe) => observed?,
+        };
+        // Last, since pods that were added shortly before the load would count against the rate of its scale-up.
+        match observed {
+            Some(_) => thresholds::check(ctx, &busy, &control).await,
+            None => Ok(()),
         }
     }
 }

@@ -12,7 +12,9 @@ use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, Finding, Situation, Subject, expectation, lint};
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscaler, HorizontalPodAutoscalerCondition};
+use k8s_openapi::api::autoscaling::v2::{
+    HorizontalPodAutoscaler, HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus,
+};
 use kube::Api;
 use serde_json::Value;
 use std::time::Duration;
@@ -139,9 +141,17 @@ impl Target {
     }
 
     async fn conditions(&self, ctx: &ScenarioContext) -> Result<Vec<HorizontalPodAutoscalerCondition>, String> {
+        Ok(self.status(ctx).await?.conditions.unwrap_or_default())
+    }
+
+    /// The autoscaler's status.
+    ///
+    /// # Errors
+    /// The message of the failed API request.
+    pub async fn status(&self, ctx: &ScenarioContext) -> Result<HorizontalPodAutoscalerStatus, String> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(ctx.access().client.clone(), &self.scaled.namespace);
         let found = api.get(&self.autoscaler).await.map_err(|error| error_message(&error))?;
-        Ok(found.status.and_then(|status| status.conditions).unwrap_or_default())
+        Ok(found.status.unwrap_or_default())
     }
 }
 

@@ -165,7 +165,7 @@ impl Traffic for IneffectiveCluster {
 
 #[async_trait]
 impl PodLoad for IneffectiveCluster {
-    async fn load(&self, _: &str, _: &str, _: &BTreeMap<String, String>, _: u32) -> Result<(), Error> {
+    async fn load(&self, _: &str, _: &str, _: &BTreeMap<String, String>, _: u32, _: Option<u32>) -> Result<(), Error> {
         Ok(())
     }
 

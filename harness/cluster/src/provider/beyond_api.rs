@@ -65,8 +65,8 @@ pub trait Traffic: Send + Sync {
 /// Pods can be made to look busy to autoscalers.
 #[async_trait]
 pub trait PodLoad: Send + Sync {
-    /// Makes current and future pods with these labels use `percent` of their CPU request. The caller chooses the id; a
-    /// load with the same id is replaced.
+    /// Makes current and future pods with these labels use `percent` of their CPU request, and `memory_percent` of
+    /// their memory request. The caller chooses the id; a load with the same id is replaced.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -76,6 +76,7 @@ pub trait PodLoad: Send + Sync {
         namespace: &str,
         labels: &BTreeMap<String, String>,
         percent: u32,
+        memory_percent: Option<u32>,
     ) -> Result<(), Error>;
 
     /// Removes the load.

@@ -153,6 +153,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::SYMPTOM_GOES => format!("the symptom `{of}` disappears once its cause is corrected"),
         names::SYMPTOM_SHOWS => format!("the documented cause of `{of}` produces it"),
         names::TARGET_SCRAPED => format!("Prometheus scrapes every target of {of}"),
+        names::THRESHOLDS => format!("the autoscaler of {of} adds pods above its promised targets, and none below"),
         names::TIMEOUTS_AS_SET => format!("the Ingress {of} keeps idle connections open for its configured timeouts"),
         names::TLS_VERSIONS => format!("the Ingress {of} offers exactly the configured TLS versions"),
         names::TOKENS_REQUIRED => format!("{of} serves only requests with a valid token"),

@@ -210,6 +210,12 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::MUTUAL_TLS | names::EXPIRED_CERTIFICATE_REFUSED, Finding::Conformance { properties, differences }) => {
             format!("{of} does not enforce mutual TLS: {}", conformance(properties, differences))
         }
+        (names::THRESHOLDS, Finding::Conformance { properties, differences }) => {
+            format!(
+                "the autoscaler of {of} has other thresholds than promised: {}",
+                conformance(properties, differences)
+            )
+        }
         (names::TOKENS_REQUIRED, Finding::Conformance { properties, differences }) => {
             format!("{of} does not check tokens as promised: {}", conformance(properties, differences))
         }

@@ -1,5 +1,5 @@
-//! Simulated CPU load: pods' metrics report it and autoscalers really react, but no CPU is used. A machine that hosts
-//! several nodes would not have enough.
+//! Simulated load: pods' metrics report it and autoscalers really react, but no CPU or memory is used. A machine that
+//! hosts several nodes would not have enough.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::NodeAgent;
 
-/// The minimum CPU usage to report for pods with these labels, including pods created later.
+/// The usage to report for pods with these labels in place of the measured one, including pods created later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Load {
@@ -18,18 +18,23 @@ pub struct Load {
     pub labels: BTreeMap<String, String>,
     /// Percent of each container's CPU request.
     pub percent: u32,
+    /// Percent of each container's memory request. Without it, memory is reported as measured.
+    #[serde(default)]
+    pub memory_percent: Option<u32>,
 }
 
 impl Load {
-    /// The minimum CPU usage of a container of the pod, in nanocores.
-    fn cpu(&self, pod: &Value, container: &str) -> u128 {
+    /// The simulated usage of `cpu` or `memory` by a container of the pod, in thousandths of a core or a byte. `None`
+    /// if the container requests none, or the load does not cover it.
+    fn usage(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
         let labels = object::labels(pod);
         let is_meant = object::namespace(pod) == self.namespace
             && self.labels.iter().all(|(name, value)| labels.get(name) == Some(value));
-        let container = list_at(pod, "/spec/containers").iter().find(|it| str_at(it, "/name") == container);
-        let request = container.and_then(|container| quantity(container.pointer("/resources/requests/cpu")?));
-        let millicores = request.map_or(0, |request| request.milli().unsigned_abs());
-        if is_meant { millicores * 1_000_000 * u128::from(self.percent) / 100 } else { 0 }
+        let percent = if resource == "cpu" { self.percent } else { self.memory_percent? };
+        let mut containers = list_at(pod, "/spec/containers").iter().chain(list_at(pod, "/spec/initContainers"));
+        let container = containers.find(|it| str_at(it, "/name") == container)?;
+        let request = quantity(container["resources"]["requests"].get(resource)?)?;
+        is_meant.then_some(request.milli().unsigned_abs() * u128::from(percent) / 100)
     }
 }
 
@@ -46,9 +51,9 @@ impl NodeAgent {
         self.measure_now.notify_one();
     }
 
-    /// The minimum CPU usage to report for a container, in nanocores.
-    pub(super) fn least_cpu(&self, pod: &Value, container: &str) -> u128 {
-        self.loads.lock().values().map(|load| load.cpu(pod, container)).max().unwrap_or_default()
+    /// The simulated usage of `cpu` or `memory` by a container, in thousandths of a core or a byte.
+    pub(super) fn simulated(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
+        self.loads.lock().values().filter_map(|load| load.usage(pod, container, resource)).max()
     }
 }
 
@@ -58,15 +63,19 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_load_is_a_share_of_the_cpu_request() {
-        let load = Load { namespace: "shop".into(), labels: [("app".into(), "web".into())].into(), percent: 200 };
+    fn a_load_is_a_share_of_the_request() {
+        let labels = [("app".into(), "web".into())].into();
+        let load = Load { namespace: "shop".into(), labels, percent: 200, memory_percent: Some(50) };
         let pod = |namespace: &str, app: &str| {
-            let container = json!({"name": "c", "resources": {"requests": {"cpu": "100m"}}});
+            let container = json!({"name": "c", "resources": {"requests": {"cpu": "100m", "memory": "2Ki"}}});
             json!({"metadata": {"namespace": namespace, "labels": {"app": app, "x": "y"}}, "spec": {"containers": [container]}})
         };
-        assert_eq!(load.cpu(&pod("shop", "web"), "c"), 200_000_000);
+        let web = pod("shop", "web");
+        assert_eq!(load.usage(&web, "c", "cpu"), Some(200));
+        assert_eq!(load.usage(&web, "c", "memory"), Some(1_024_000));
+        assert_eq!(Load { memory_percent: None, ..load.clone() }.usage(&web, "c", "memory"), None);
         for (pod, container) in [(pod("shop", "db"), "c"), (pod("other", "web"), "c"), (pod("shop", "web"), "d")] {
-            assert_eq!(load.cpu(&pod, container), 0, "{pod} {container}");
+            assert_eq!(load.usage(&pod, container, "cpu"), None, "{pod} {container}");
         }
     }
 }

@@ -89,8 +89,10 @@ impl NodeAgent {
             let Some(pod) = self.machine.api.find(&PODS, &key.namespace, &key.name) else { continue };
             let rate = |running: &Running| {
                 let rate = Rate::of(*samples.get(&running.id)?, before.get(&running.id).copied(), running.since)?;
-                let cpu = rate.cpu.max(self.least_cpu(&pod, &running.name));
-                Some((running.name.clone(), Rate { cpu, ..rate }))
+                let cpu = self.simulated(&pod, &running.name, "cpu").map_or(rate.cpu, |milli| milli * 1_000_000);
+                let memory = self.simulated(&pod, &running.name, "memory");
+                let memory = memory.and_then(|milli| u64::try_from(milli / 1000).ok()).unwrap_or(rate.memory);
+                Some((running.name.clone(), Rate { cpu, memory }))
             };
             let rates: Vec<(String, Rate)> = containers.iter().filter_map(rate).collect();
             let sum = rates.iter().fold(Rate::default(), |sum, (_, rate)| sum.plus(*rate));

@@ -1,0 +1,244 @@
+//! Whether autoscalers act at the promised targets: they add no pod while CPU and memory usage are below them, and add
+//! pods once either is above. Each step takes one evaluation by the autoscaler, whose status has both the usage that it
+//! saw and its decision.
+
+use super::target::Target;
+use futures::future::try_join_all;
+use gauntlet_chaos::load::LoadPods;
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_core::finding::PropertyDifference;
+use gauntlet_core::{Check, CheckResult, Control, Error, Finding, names};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
+use std::fmt::{self, Display, Formatter};
+use std::time::Duration;
+
+/// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.
+const DECIDES_WITHIN: Duration = Duration::from_secs(60);
+
+/// Pods without metrics dampen a scale-up, so a decision against one counts only if it lasts for two more evaluations.
+const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
+
+/// Simulated usage in percent of the requests, and whether pods must be added at it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Step {
+    cpu: u32,
+    memory: u32,
+    adds: bool,
+}
+
+/// Both resources below their promised targets, then each above its own. A resource without a promise is idle.
+fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
+    let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
+    // Beyond the autoscaler's tolerance of 10 %, also after it has rounded down.
+    let above = |target: u32| target * 115 / 100 + 2;
+    let low = Step { cpu: below(cpu), memory: below(memory), adds: false };
+    let by_cpu = cpu.map(|target| Step { cpu: above(target), adds: true, ..low });
+    let by_memory = memory.map(|target| Step { memory: above(target), adds: true, ..low });
+    [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
+}
+
+/// Tests all autoscalers for which the contract has a target, at once.
+///
+/// # Errors
+/// The load could not be simulated or removed.
+pub async fn check(ctx: &ScenarioContext, targets: &[Target], control: &Control) -> Result<(), Error> {
+    try_join_all(targets.iter().map(|target| check_one(ctx, target, control))).await.map(drop)
+}
+
+async fn check_one(ctx: &ScenarioContext, target: &Target, control: &Control) -> Result<(), Error> {
+    let promised = ctx.deployment().autoscalers().find(|it| it.workload.value == target.scaled.name);
+    let steps = promised.map(|it| steps(it.cpu_percent, it.memory_percent)).unwrap_or_default();
+    let Some(low) = steps.first() else { return Ok(()) };
+    let fault = LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory);
+    ctx.with_fault(fault, control, observe(ctx, target, &steps)).await.map(drop)
+}
+
+async fn observe(ctx: &ScenarioContext, target: &Target, steps: &[Step]) -> Result<(), Error> {
+    let mut decisions = Vec::new();
+    for &step in steps {
+        if step.adds {
+            ctx.note(format!("pods of {} report {step}", target.scaled.name));
+            target.scaled.reload(ctx.cluster(), step.cpu, step.memory).await?;
+        }
+        decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::finding)));
+    }
+    ctx.record(judge(&target.check(ctx, names::THRESHOLDS), decisions));
+    Ok(())
+}
+
+/// Waits for the autoscaler's decision at this usage: whether it adds pods.
+async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, TimedOut<Undecided>> {
+    let what = format!("{} to decide at {step}", target.autoscaler);
+    let adds = ctx.poll_until(&what, DECIDES_WITHIN, || look(ctx, target, step)).await?;
+    if adds || !step.adds {
+        return Ok(adds);
+    }
+    let has_added = async || match look(ctx, target, step).await {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(Undecided::NoneAdded),
+        Err(why) => Err(why),
+    };
+    match ctx.poll_until(&what, CONFIRMED_AFTER, has_added).await {
+        Ok(()) => Ok(true),
+        Err(late) if late.last_seen == Undecided::NoneAdded => Ok(false),
+        Err(late) => Err(late),
+    }
+}
+
+async fn look(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, Undecided> {
+    let status = target.status(ctx).await.map_err(Undecided::Unclear)?;
+    let pods = target.workload().counts(&ctx.view().snapshot());
+    decision(&status, step, target.scaled.replicas, pods)
+}
+
+/// Why an autoscaler's status is no final decision.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Undecided {
+    /// It has added no pod so far.
+    NoneAdded,
+    /// `spec.behavior.scaleUp` delays the pods that it wants.
+    Delayed,
+    /// The last observed state.
+    Unclear(String),
+}
+
+impl Undecided {
+    /// Whether only more time was needed, and the finding.
+    fn finding(late: TimedOut<Self>) -> (bool, Finding) {
+        (late.last_seen == Self::Delayed, late.finding(None))
+    }
+}
+
+/// Whether the autoscaler has added pods at this usage. The workload had `before` pods; `pods` are its ready and
+/// desired ones now.
+fn decision(
+    status: &HorizontalPodAutoscalerStatus,
+    step: Step,
+    before: i32,
+    pods: Option<(i32, i32)>,
+) -> Result<bool, Undecided> {
+    for (resource, simulated) in [("cpu", step.cpu), ("memory", step.memory)] {
+        let metrics = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
+        let seen = metrics.filter(|it| it.name == resource).find_map(|it| it.current.average_utilization);
+        match seen {
+            Some(seen) if i64::from(seen).abs_diff(i64::from(simulated)) <= 1 => {}
+            Some(seen) => return Err(Undecided::Unclear(format!("it sees {seen} % of {resource}"))),
+            None if simulated == 0 => {}
+            None => return Err(Undecided::Unclear(format!("it has no utilization of {resource}"))),
+        }
+    }
+    let has = |reason: &str| status.conditions.iter().flatten().any(|it| it.reason.as_deref() == Some(reason));
+    let (desired, current) = (status.desired_replicas, status.current_replicas.unwrap_or_default());
+    match pods {
+        _ if !has("ValidMetricFound") => Err(Undecided::Unclear("it cannot compute the replica count".to_owned())),
+        Some((_, wanted)) if desired > before.max(current) && wanted >= desired => Ok(true),
+        _ if has("ScaleUpStabilized") || has("ScaleUpLimit") => Err(Undecided::Delayed),
+        Some((ready, wanted)) if desired <= before && ready == wanted => Ok(false),
+        _ => Err(Undecided::Unclear("its pods are changing".to_owned())),
+    }
+}
+
+/// Whether pods were added. Without a decision: whether only more time was needed, and the finding.
+type Decision = Result<bool, (bool, Finding)>;
+
+fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
+    let added = |adds: bool| if adds { "more" } else { "no more" };
+    let (mut properties, mut differences, mut open) = (Vec::new(), Vec::new(), Vec::new());
+    for (step, decision) in decisions {
+        match decision {
+            Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
+            Ok(adds) => {
+                differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
+            }
+            Err(why) => open.push(why),
+        }
+    }
+    match open.into_iter().min_by_key(|(is_delayed, _)| *is_delayed) {
+        _ if !differences.is_empty() => check.broken(Finding::Conformance { properties, differences }),
+        Some((false, why)) => check.unknown(why),
+        Some((true, why)) => check.not_judged(why),
+        None => check.held(Finding::Conformance { properties, differences }),
+    }
+}
+
+impl Display for Step {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{} % CPU and {} % memory", self.cpu, self.memory)
+    }
+}
+
+impl Display for Undecided {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NoneAdded => "it has added no pod",
+            Self::Delayed => "`spec.behavior.scaleUp` delays further pods",
+            Self::Unclear(state) => state.as_str(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+    use serde_json::{from_value, json};
+
+    const LOW: Step = Step { cpu: 63, memory: 72, adds: false };
+    const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };
+
+    #[test]
+    fn each_promised_target_is_exceeded_alone() {
+        for (cpu, memory, expected) in [
+            (Some(70), Some(80), vec![(63, 72, false), (82, 72, true), (63, 94, true)]),
+            (Some(50), None, vec![(45, 0, false), (59, 0, true)]),
+            (None, None, vec![]),
+        ] {
+            let found: Vec<_> = steps(cpu, memory).iter().map(|it| (it.cpu, it.memory, it.adds)).collect();
+            assert_eq!(found, expected);
+        }
+    }
+
+    #[test]
+    fn a_decision_counts_only_at_the_simulated_usage() {
+        let valid = "ValidMetricFound";
+        // The memory usage that it sees, its conditions, its current and desired replicas, and the ready and desired pods.
+        for (memory, reasons, (current, desired), pods, expected) in [
+            (Some(93), vec![valid], (3, 4), (3, 4), Some(true)),
+            (Some(94), vec![valid], (3, 3), (3, 3), Some(false)),
+            (Some(72), vec![valid], (3, 4), (3, 4), None),
+            (None, vec![valid], (3, 3), (3, 3), None),
+            (Some(94), vec!["FailedGetResourceMetric"], (3, 3), (3, 3), None),
+            (Some(94), vec![valid, "ScaleUpStabilized"], (3, 3), (3, 3), None),
+            // The pod is not added yet; it was added earlier; one is not ready.
+            (Some(94), vec![valid], (3, 4), (3, 3), None),
+            (Some(94), vec![valid], (4, 4), (4, 4), None),
+            (Some(94), vec![valid], (3, 3), (2, 3), None),
+        ] {
+            let metrics = [("cpu", Some(63)), ("memory", memory)].map(|(name, percent)| {
+                json!({"type": "Resource", "resource": {"name": name, "current": {"averageUtilization": percent}}})
+            });
+            let conditions = reasons.iter().map(|it| json!({"type": "Any", "status": "True", "reason": it}));
+            let conditions: Vec<_> = conditions.collect();
+            let status = json!({"currentReplicas": current, "desiredReplicas": desired,
+                "currentMetrics": metrics, "conditions": conditions});
+            let found = decision(&from_value(status.clone()).unwrap(), HIGH, 3, Some(pods));
+            assert_eq!(found.ok(), expected, "{status} {pods:?}");
+        }
+    }
+
+    #[test]
+    fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
+        let open = |is_delayed: bool| -> Decision { Err((is_delayed, Finding::message("late"))) };
+        for (low, high, outcome) in [
+            (Ok(false), Ok(true), Outcome::Held),
+            (Ok(true), open(false), Outcome::Broken),
+            (Ok(false), Ok(false), Outcome::Broken),
+            (Ok(false), open(true), Outcome::NotJudged),
+            (open(true), open(false), Outcome::Unknown),
+        ] {
+            let check = Check::new("autoscaler.load", names::THRESHOLDS, "p");
+            assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
+        }
+    }
+}
