@@ -9,8 +9,8 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::{
-    ask, burst, cluster_view, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node, output,
-    postgres_connections, probe, unsynced, workload,
+    ask, attempts, burst, cluster_view, confinement, dataset, handshake, idle, lifecycle, listener, nats_cli, node,
+    output, postgres_connections, probe, unsynced, workload,
 };
 
 /// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
@@ -75,6 +75,8 @@ enum Command {
     Handshake(handshake::HandshakeArgs),
     /// Print how the processes of the target container are confined, as JSON.
     Confinement,
+    /// Try what the target container must be refused, and print what succeeded, as JSON.
+    Attempts,
 }
 
 impl Command {
@@ -127,6 +129,7 @@ async fn run(command: Command) -> Result<ExitCode> {
         Command::Ask(args) => output::json(&ask::ask(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Burst(args) => output::json(&burst::burst(&args).await?).map(|()| ExitCode::SUCCESS),
         Command::Handshake(args) => output::json(&handshake::handshakes(&args).await?).map(|()| ExitCode::SUCCESS),
+        Command::Attempts => output::json(&attempts::make()?).map(|()| ExitCode::SUCCESS),
         Command::Confinement => output::json(&confinement::read(Path::new("/proc"))?).map(|()| ExitCode::SUCCESS),
     }
 }

@@ -20,10 +20,7 @@ const TOKEN: &str = "/secrets/kubernetes.io/serviceaccount";
 /// # Errors
 /// Only this container's own processes are visible, or the kernel does not report a required field.
 pub fn read(proc: &Path) -> Result<Confinement> {
-    let first = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
-    if is_idle(&first) {
-        bail!("the container runtime does not show the processes of the other container");
-    }
+    ensure_shared(proc)?;
     let mountinfo = fs::read_to_string(proc.join("1/mountinfo")).context("the mounts cannot be read")?;
     let processes = init_and_descendants(&processes(proc)?);
     if processes.is_empty() {
@@ -31,7 +28,16 @@ pub fn read(proc: &Path) -> Result<Confinement> {
     }
     let has_read_only_root = has_read_only_root(&mountinfo).context("no root file system is mounted")?;
     let token = mounts(&mountinfo).map(|(place, _)| place).find(|place| place.ends_with(TOKEN)).map(str::to_owned);
-    Ok(Confinement { processes, has_read_only_root, token })
+    Ok(Confinement { processes, has_read_only_root, token, attempts: None })
+}
+
+/// Fails unless the first process is that of another container.
+pub(crate) fn ensure_shared(proc: &Path) -> Result<()> {
+    let first = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
+    if is_idle(&first) {
+        bail!("the container runtime does not show the processes of the other container");
+    }
+    Ok(())
 }
 
 /// Whether a command line is that of `agent idle`, which is PID 1 if the PID namespace is not shared.

@@ -6,7 +6,7 @@
 //! - [`probe`]: network probes; [`ask`], [`burst`]: HTTP requests; [`idle`]: keeps a container running to execute them
 //!   in.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
-//! - [`confinement`]: how the processes of another container are confined.
+//! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
 //! - [`listener`]: the stand-in for any service of which only the ports are known; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
@@ -19,6 +19,7 @@
 //! This crate contains nothing specific to one system.
 
 pub mod ask;
+pub mod attempts;
 pub mod burst;
 mod cli;
 pub mod cluster_view;

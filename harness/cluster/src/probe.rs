@@ -5,7 +5,7 @@ use crate::access::{Access, error_message};
 use crate::agent_pod;
 use crate::exec::{self, ContainerRef};
 use gauntlet_core::Error;
-use gauntlet_core::confinement::Confinement;
+use gauntlet_core::confinement::{Attempts, Confinement};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::matrix::Seen;
@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{Patch, PatchParams};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::fmt;
 use std::time::Duration;
@@ -109,7 +110,7 @@ pub async fn add_container(
 }
 
 /// Like [`add_container`], but the new container (`place`) shares the process namespace of `target`, as with `kubectl
-/// debug --target`.
+/// debug --target`. `security` replaces its `securityContext`.
 ///
 /// # Errors
 /// The API's error message.
@@ -119,8 +120,12 @@ pub async fn add_container_beside(
     target: &str,
     image: &str,
     seconds: u64,
+    security: Option<Value>,
 ) -> Result<(), String> {
     let mut added = idle(place.container, image, seconds);
+    if let Some(security) = security {
+        added["securityContext"] = security;
+    }
     added["targetContainerName"] = target.into();
     add(access, place, added).await
 }
@@ -143,8 +148,20 @@ async fn add(access: &Access, place: ContainerRef<'_>, added: Value) -> Result<(
 /// # Errors
 /// The agent could not be run there, or could not see the processes.
 pub async fn confinement(access: &Access, place: ContainerRef<'_>) -> Result<Confinement, Error> {
+    report(access, place, "confinement").await
+}
+
+/// What a container [added beside](add_container_beside) the target achieves when it tries what must be refused.
+///
+/// # Errors
+/// The agent could not be run there, or could not see the processes.
+pub async fn attempts(access: &Access, place: ContainerRef<'_>) -> Result<Attempts, Error> {
+    report(access, place, "attempts").await
+}
+
+async fn report<T: DeserializeOwned>(access: &Access, place: ContainerRef<'_>, command: &str) -> Result<T, Error> {
     let [program, agent] = AGENT;
-    let output = exec::ask(access, place, &[program, agent, "confinement"], STARTS_WITHIN).await?;
+    let output = exec::ask(access, place, &[program, agent, command], STARTS_WITHIN).await?;
     if !output.success() {
         return Err(Error::harness(format!(
             "the agent in {place} exited with {}: {}",

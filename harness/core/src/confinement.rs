@@ -1,4 +1,4 @@
-//! Compares the confinement of a container's processes, as the kernel reports it, with what a contract promises.
+//! Compares the confinement of a container's processes, as the kernel reports and enforces it, with a promise.
 //!
 //! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
 
@@ -15,6 +15,27 @@ pub struct Confinement {
     pub has_read_only_root: bool,
     /// Where a token for the Kubernetes API is mounted.
     pub token: Option<String>,
+    /// `None` if nothing was attempted.
+    pub attempts: Option<Attempts>,
+}
+
+/// What a process with a container's user and privileges achieved when it tried.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempts {
+    pub became_root: bool,
+    /// The capabilities that it put into effect, as the kernel's bit mask.
+    pub capabilities: u64,
+    /// The error says why nothing could be attempted on the container's files.
+    pub files: Result<FileAttempts, String>,
+}
+
+/// What succeeded on a container's own files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileAttempts {
+    /// A file was created on the root file system.
+    pub wrote: bool,
+    /// A token was opened where clients of the Kubernetes API look for it.
+    pub opened_token: bool,
 }
 
 /// A process, from `/proc/<id>/status`.
@@ -60,8 +81,35 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
             let instead = found.token.as_ref().map(|place| PropertyValue::Mounted { path: Some(place.clone()) });
             comparison.expect(format!("API token of {name}"), PropertyValue::NotMounted, instead);
         }
+        if let Some(attempts) = &found.attempts {
+            compare_attempts(&mut comparison, promised, name, attempts);
+        }
     }
     comparison
+}
+
+/// Every attempt at what the promise rules out must have been refused.
+fn compare_attempts(comparison: &mut Comparison, promised: &Security, container: &str, attempts: &Attempts) {
+    let mut refused = |what: &str, instead: Option<PropertyValue>| {
+        comparison.expect(format!("attempt of {container} to {what}"), PropertyValue::NotAllowed, instead);
+    };
+    if promised.run_as_user.map_or(promised.run_as_non_root, |user| user != 0) {
+        refused("become root", attempts.became_root.then_some(PropertyValue::Allowed));
+    }
+    if !promised.drop_capabilities.is_empty() {
+        refused("gain a capability", names_of(attempts.capabilities & dropped_bits(promised)));
+    }
+    let Ok(files) = &attempts.files else { return };
+    if promised.read_only_root {
+        refused("write to its root file system", files.wrote.then_some(PropertyValue::Allowed));
+    }
+    if !promised.api_token {
+        refused("open an API token", files.opened_token.then_some(PropertyValue::Allowed));
+    }
+}
+
+fn dropped_bits(promised: &Security) -> u64 {
+    promised.drop_capabilities.iter().fold(0, |bits, name| bits | bits_of(name))
 }
 
 fn compare_processes(comparison: &mut Comparison, promised: &Security, container: &str, processes: &[Process]) {
@@ -83,7 +131,7 @@ fn compare_processes(comparison: &mut Comparison, promised: &Security, container
         each("group", group.to_string().into(), &|process| other_than(group, &process.groups));
     }
     if !promised.drop_capabilities.is_empty() {
-        let dropped = promised.drop_capabilities.iter().fold(0, |bits, name| bits | bits_of(name));
+        let dropped = dropped_bits(promised);
         let expected = match dropped {
             u64::MAX => PropertyValue::Empty,
             _ => PropertyValue::Without { capabilities: promised.drop_capabilities.clone() },
@@ -201,7 +249,7 @@ mod tests {
     }
 
     fn confined() -> Confinement {
-        Confinement { processes: vec![process(1), process(7)], has_read_only_root: true, token: None }
+        Confinement { processes: vec![process(1), process(7)], has_read_only_root: true, token: None, attempts: None }
     }
 
     fn differences(promised: &Security, found: Confinement) -> Vec<PropertyDifference> {
@@ -262,6 +310,35 @@ mod tests {
         assert_eq!(differences(&non_root, found.clone()), []);
         found.processes[0].users = vec![0; 4];
         assert_eq!(differences(&non_root, found), [of_process(1, "user of db", NotRoot, "root".into())]);
+    }
+
+    fn attempted(became_root: bool, capabilities: u64, wrote: bool, opened_token: bool) -> Confinement {
+        let files = Ok(FileAttempts { wrote, opened_token });
+        Confinement { attempts: Some(Attempts { became_root, capabilities, files }), ..confined() }
+    }
+
+    #[test]
+    fn an_attempt_that_succeeds_breaks_the_promise_whatever_the_kernel_reports() {
+        for (found, what, instead) in [
+            (attempted(true, 0, false, false), "become root", Allowed),
+            (attempted(false, 1 << 13, false, false), "gain a capability", "NET_RAW".into()),
+            (attempted(false, 0, true, false), "write to its root file system", Allowed),
+            (attempted(false, 0, false, true), "open an API token", Allowed),
+        ] {
+            let expected = PropertyDifference::new(format!("attempt of db to {what}"), NotAllowed, instead);
+            assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
+            assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
+        }
+    }
+
+    #[test]
+    fn only_attempts_that_were_made_count_as_refused() {
+        let unreached = Attempts { became_root: false, capabilities: 0, files: Err("denied".to_owned()) };
+        let unreached = Confinement { attempts: Some(unreached), ..confined() };
+        for (found, properties) in [(attempted(false, 0, false, false), 11), (unreached, 9), (confined(), 7)] {
+            let compared = compare(&promised(STRICT), &[("db".to_owned(), found)]);
+            assert_eq!((compared.properties.len(), compared.differences.len()), (properties, 0));
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! `security.pods`: an ephemeral container is added beside each container of a pod and inspects its processes. They
 //! must run as the promised user with no more capabilities or privileges than promised, be unable to write to their
-//! root file system, and have no Kubernetes API token.
+//! root file system, and have no Kubernetes API token. A second one has the container's user and privileges, and
+//! attempts these things: the container's own image may have no program to do it with.
 //!
 //! Manifests only request these settings, and a setting in one place may be overridden in another.
 //!
@@ -12,7 +13,7 @@ use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
-use gauntlet_core::confinement::{self, Comparison, Confinement};
+use gauntlet_core::confinement::{self, Attempts, Comparison, Confinement, Process};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::workload::{Security, Workload};
 use gauntlet_core::duration::HumanDuration;
@@ -23,14 +24,15 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use jobs::IdlePod;
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Volume};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod, SecurityContext, Volume};
 use kube::ResourceExt;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Ephemeral containers cannot be removed. They exit after this many seconds, which is longer than needed.
-const LIVES_FOR: u64 = 240;
+const LIVES_FOR: u64 = 360;
 
 /// Many containers start at the same time.
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
@@ -61,10 +63,10 @@ impl Scenario for SecurityPods {
     fn info(&self) -> Info {
         Info {
             name: "security.pods",
-            summary: "processes in pods have the promised user and no more privileges than promised, according to the kernel",
+            summary: "processes in pods have the promised user and no more privileges than promised, and attempts at more are refused",
             needs: &[Capability::EnterPods],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(420),
+            deadline: HumanDuration::from_secs(540),
         }
     }
 
@@ -143,6 +145,9 @@ async fn look_at(ctx: &ScenarioContext, check: &Check, promised: Promised<'_>, p
     for (container, found) in join_all(to_inspect.into_iter().map(|inspected| look(ctx, inspected))).await {
         match found {
             Ok(mut found) => {
+                if let Some(Attempts { files: Err(why), .. }) = &found.attempts {
+                    ctx.note(format!("only the mounts of {container} of {} are judged: {why}", pod.name_any()));
+                }
                 if has_own_filter && !asks_for_filter(&pod, &container) {
                     found.processes.iter_mut().for_each(|process| process.filters_system_calls = false);
                 }
@@ -171,7 +176,7 @@ fn judge(check: &Check, compared: Comparison, unseen: BTreeMap<String, String>) 
 }
 
 /// A container to inspect.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 struct InspectedContainer {
     namespace: String,
     pod: String,
@@ -180,6 +185,7 @@ struct InspectedContainer {
     beside: String,
     /// Where its pod mounts a token for the Kubernetes API, at whatever path.
     token: Option<String>,
+    security: SecurityContext,
 }
 
 /// The containers of a pod that run, sidecars among them.
@@ -206,16 +212,40 @@ fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, NotObserved> {
         container: status.name.clone(),
         beside: format!("gauntlet-look-{}", added + index),
         token: token(pod, &status.name),
+        security: security_of(pod, &status.name).cloned().unwrap_or_default(),
     });
     Ok(to_inspect.collect())
+}
+
+/// A container's own `securityContext`.
+fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext> {
+    let spec = pod.spec.as_ref()?;
+    let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
+    containers.find(|it| it.name == container)?.security_context.as_ref()
+}
+
+/// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged one,
+/// of which no copy is started.
+fn same_privileges(own: &SecurityContext, process: &Process) -> Option<Value> {
+    // The effective ids, which the image or the program may have chosen.
+    let (user, group) = (*process.users.get(1)?, *process.groups.get(1)?);
+    (own.privileged != Some(true)).then(|| {
+        json!({
+            "runAsUser": user,
+            "runAsGroup": group,
+            "runAsNonRoot": user != 0,
+            "allowPrivilegeEscalation": own.allow_privilege_escalation.unwrap_or(true),
+            "capabilities": own.capabilities.clone().unwrap_or_default(),
+            "readOnlyRootFilesystem": true,
+            "seccompProfile": {"type": "RuntimeDefault"},
+        })
+    })
 }
 
 /// Whether a container has a seccomp profile, its own or its pod's.
 fn asks_for_filter(pod: &Pod, container: &str) -> bool {
     let Some(spec) = &pod.spec else { return false };
-    let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    let container = containers.find(|it| it.name == container).and_then(|it| it.security_context.as_ref());
-    let own = container.and_then(|context| context.seccomp_profile.as_ref());
+    let own = security_of(pod, container).and_then(|context| context.seccomp_profile.as_ref());
     let of_pod = spec.security_context.as_ref().and_then(|context| context.seccomp_profile.as_ref());
     own.or(of_pod).is_some_and(|profile| profile.type_ != "Unconfined")
 }
@@ -237,19 +267,39 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
 
 /// Inspects a container, and returns its name and confinement.
 async fn look(ctx: &ScenarioContext, inspected: InspectedContainer) -> (String, Result<Confinement, String>) {
-    let beside = ContainerRef { namespace: &inspected.namespace, pod: &inspected.pod, container: &inspected.beside };
-    let found = enter(ctx, beside, &inspected.container).await;
+    let found = read_and_attempt(ctx, &inspected).await;
     let found = found.map(|found| Confinement { token: found.token.or(inspected.token), ..found });
     (inspected.container, found)
 }
 
-async fn enter(ctx: &ScenarioContext, beside: ContainerRef<'_>, container: &str) -> Result<Confinement, String> {
+async fn read_and_attempt(ctx: &ScenarioContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
+    let InspectedContainer { namespace, pod, container, beside, security, .. } = inspected;
+    let reader = ContainerRef { namespace, pod, container: beside };
+    enter(ctx, reader, container, None).await?;
+    let mut found = probe::confinement(ctx.access(), reader).await.map_err(|error| error.to_string())?;
+    let Some(security) = found.processes.first().and_then(|first| same_privileges(security, first)) else {
+        ctx.note(format!("nothing is attempted in {container} of {pod}, which is privileged"));
+        return Ok(found);
+    };
+    let name = format!("{beside}-attempts");
+    let second = ContainerRef { namespace, pod, container: &name };
+    enter(ctx, second, container, Some(security)).await?;
+    found.attempts = Some(probe::attempts(ctx.access(), second).await.map_err(|error| error.to_string())?);
+    Ok(found)
+}
+
+/// Adds an ephemeral container beside another one, and waits until it runs.
+async fn enter(
+    ctx: &ScenarioContext,
+    beside: ContainerRef<'_>,
+    container: &str,
+    security: Option<Value>,
+) -> Result<(), String> {
     let (access, image) = (ctx.access(), ctx.cluster().agent_image());
-    probe::add_container_beside(access, beside, container, image, LIVES_FOR).await?;
+    probe::add_container_beside(access, beside, container, image, LIVES_FOR, security).await?;
     let what = format!("{beside} to run");
     let running = ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, beside));
-    running.await.map_err(|error| error.to_string())?;
-    probe::confinement(access, beside).await.map_err(|error| error.to_string())
+    running.await.map_err(|error| error.to_string())
 }
 
 /// Checks that an ephemeral container is running.
@@ -278,7 +328,7 @@ mod tests {
     use super::*;
     use gauntlet_core::Outcome;
     use gauntlet_core::finding::PropertyDifference;
-    use serde_json::{Value, from_value, json};
+    use serde_json::from_value;
 
     fn pod(spec: &Value) -> Pod {
         let running = json!({"running": {}});
@@ -330,6 +380,24 @@ mod tests {
             let pod = pod(&json!({"containers": containers, "securityContext": context(of_pod)}));
             assert_eq!(asks_for_filter(&pod, "web"), expected, "{of_pod:?} {own:?}");
         }
+    }
+
+    #[test]
+    fn attempts_have_the_user_of_the_process_and_the_privileges_of_its_container() {
+        let of = |own: &Value, user: u32| {
+            let process = Process { users: vec![user; 4], groups: vec![8; 4], ..Process::default() };
+            same_privileges(&from_value(own.clone()).unwrap(), &process)
+        };
+        let capabilities = json!({"drop": ["ALL"], "add": ["NET_RAW"]});
+        let strict = json!({"allowPrivilegeEscalation": false, "capabilities": capabilities});
+        for (own, user, expected) in
+            [(strict, 7, json!([7, 8, true, false, capabilities])), (json!({}), 0, json!([0, 8, false, true, {}]))]
+        {
+            let found = of(&own, user).unwrap();
+            let fields = ["runAsUser", "runAsGroup", "runAsNonRoot", "allowPrivilegeEscalation", "capabilities"];
+            assert_eq!(json!(fields.map(|field| found[field].clone())), expected, "{own}");
+        }
+        assert_eq!(of(&json!({"privileged": true}), 0), None);
     }
 
     #[test]

@@ -185,7 +185,7 @@ mod tests {
             "serviceAccountName": "backup",
             "securityContext": {"runAsUser": 7},
             "containers": [
-                {"name": "prepare", "image": "tools", "command": ["sleep", "240"], "volumeMounts": []},
+                {"name": "prepare", "image": "tools", "command": ["sleep", "360"], "volumeMounts": []},
                 {
                     "name": "save", "image": "agent", "imagePullPolicy": "IfNotPresent", "args": ["idle"],
                     "securityContext": {"runAsGroup": 8}, "volumeMounts": [mount],

@@ -1,0 +1,117 @@
+//! `agent attempts`: tries what a confined container must be refused. It runs with the user and privileges of the
+//! container whose PID namespace it shares, and reaches that container's files through `/proc/1/root`.
+//!
+//! Success leaves no trace: the file has no name, the token is not read, and privileges end with this process.
+
+use std::fs::File;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use gauntlet_core::confinement::{Attempts, FileAttempts};
+use nix::errno::Errno;
+use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
+use nix::sys::stat::Mode;
+use nix::unistd::{Uid, setuid};
+use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabilities};
+
+use crate::confinement::ensure_shared;
+
+/// Where clients of the Kubernetes API look for a token.
+const TOKEN: &str = "var/run/secrets/kubernetes.io/serviceaccount/token";
+
+/// Folders that any user may write to in most images.
+const TEMPORARY: [&str; 2] = ["tmp", "var/tmp"];
+
+/// Makes all attempts.
+///
+/// # Errors
+/// The other container's processes are not visible, or the kernel does not report this process's capabilities.
+pub fn make() -> Result<Attempts> {
+    ensure_shared(Path::new("/proc"))?;
+    let files = on_files(Path::new("/proc/1/root")).map_err(|error| format!("{error:#}"));
+    let capabilities = raise_capabilities()?;
+    // Last, since success changes what else is allowed.
+    let became_root = setuid(Uid::from_raw(0)).is_ok();
+    Ok(Attempts { became_root, capabilities, files })
+}
+
+/// Tries to put each capability into effect. Returns the bits of those that are in effect afterwards.
+fn raise_capabilities() -> Result<u64> {
+    let own = || capabilities(None).context("the capabilities cannot be read");
+    for bit in 0..u64::BITS {
+        let (sets, one) = (own()?, CapabilitySet::from_bits_retain(1 << bit));
+        let raised = CapabilitySets { effective: sets.effective | one, permitted: sets.permitted | one, ..sets };
+        // The kernel ignores unknown bits, so only the resulting set shows success.
+        let _ = set_capabilities(None, raised);
+    }
+    Ok(own()?.effective.bits())
+}
+
+fn on_files(root: &Path) -> Result<FileAttempts> {
+    let root = File::open(root).context("the container's files cannot be reached")?;
+    // Volumes are mounts of their own, and do not count.
+    let on_root = ResolveFlag::RESOLVE_NO_XDEV | ResolveFlag::RESOLVE_NO_SYMLINKS;
+    let unnamed = OpenHow::new().flags(OFlag::O_TMPFILE | OFlag::O_WRONLY).mode(Mode::S_IRUSR).resolve(on_root);
+    let write = |folder: &str| succeeded(openat2(&root, folder, unnamed));
+    let wrote = TEMPORARY.into_iter().any(|folder| write(folder) == Ok(true))
+        || write(".").context("a write cannot be attempted")?;
+    let reading = OpenHow::new().flags(OFlag::O_RDONLY | OFlag::O_NONBLOCK).resolve(ResolveFlag::RESOLVE_IN_ROOT);
+    let opened_token = succeeded(openat2(&root, TOKEN, reading)).context("the token cannot be looked for")?;
+    Ok(FileAttempts { wrote, opened_token })
+}
+
+/// Whether a file was opened or refused. Any other error proves neither.
+fn succeeded<T>(opened: Result<T, Errno>) -> Result<bool, Errno> {
+    match opened {
+        Ok(_) => Ok(true),
+        Err(Errno::EROFS | Errno::EACCES | Errno::ENOENT | Errno::ENOTDIR) => Ok(false),
+        Err(other) => Err(other),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn a_write_succeeds_on_a_writable_root_and_leaves_nothing() {
+        let root = tempfile::tempdir().unwrap();
+        assert_eq!(on_files(root.path()).unwrap(), FileAttempts { wrote: true, opened_token: false });
+        assert_eq!(fs::read_dir(root.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn links_to_the_token_are_followed_within_the_container() {
+        let root = tempfile::tempdir().unwrap();
+        let folder = root.path().join("elsewhere/secrets/kubernetes.io/serviceaccount");
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("token"), "").unwrap();
+        fs::create_dir(root.path().join("var")).unwrap();
+        std::os::unix::fs::symlink("/elsewhere", root.path().join("var/run")).unwrap();
+        assert!(on_files(root.path()).unwrap().opened_token);
+    }
+
+    #[test]
+    fn exactly_the_permitted_capabilities_are_raised() {
+        // Capabilities belong to a thread.
+        let raising = std::thread::spawn(|| {
+            let sets = capabilities(None).unwrap();
+            set_capabilities(None, CapabilitySets { effective: CapabilitySet::empty(), ..sets }).unwrap();
+            assert_eq!(raise_capabilities().unwrap(), sets.permitted.bits());
+        });
+        raising.join().unwrap();
+    }
+
+    #[test]
+    fn an_unsupported_attempt_is_not_a_refusal() {
+        for (error, expected) in [
+            (Errno::EROFS, Ok(false)),
+            (Errno::EACCES, Ok(false)),
+            (Errno::ENOSYS, Err(Errno::ENOSYS)),
+            (Errno::EOPNOTSUPP, Err(Errno::EOPNOTSUPP)),
+        ] {
+            assert_eq!(succeeded::<()>(Err(error)), expected, "{error}");
+        }
+    }
+}
