@@ -1,4 +1,5 @@
-//! Nodes that are stopped, frozen, disconnected and brought back, with what Kubernetes makes of it: needs root, `runc` and `nft`.
+//! Nodes that are stopped, frozen, disconnected and brought back, with what Kubernetes makes of it, and what
+//! nodes measure: needs root, `runc` and `nft`.
 //!
 //! Not an ordinary test harness, because the server is this program started again.
 
@@ -21,6 +22,8 @@ const PODS: &str = "/api/v1/namespaces/default/pods";
 const SETS: &str = "/apis/apps/v1/namespaces/default/statefulsets";
 const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/default/deployments";
 const SLICES: &str = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices";
+const AUTOSCALERS: &str = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers";
+const POD_METRICS: &str = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods";
 const NODE: &str = "/api/v1/nodes/node-1";
 
 /// Short, so that tests do not wait long for a node to count as lost.
@@ -36,6 +39,7 @@ fn main() {
         trial("a_node_that_was_frozen_goes_on_where_it_stood", pods_go_on),
         trial("a_node_that_was_cut_off_runs_on_and_ends_what_was_replaced", pods_run_on_alone),
         trial("containers_do_not_inherit_the_users_session_keyring", keyring_is_the_clusters),
+        trial("an_autoscaler_adds_a_pod_only_where_cpu_is_really_used", measured_use_scales),
     ];
     libtest_mimic::run(&arguments, trials).exit();
 }
@@ -48,6 +52,7 @@ fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(TestContext
             let sandbox = Sandbox::new()?;
             let config = Config {
                 node_grace_seconds: GRACE_SECONDS,
+                metrics: true,
                 ..Config { nodes: Config::new("a", 3).nodes, ..sandbox.config("a") }
             };
             let cluster = launch(config, DEADLINE).await?;
@@ -380,4 +385,43 @@ async fn keyring_is_the_clusters(ctx: TestContext) -> Outcome {
     let has_ended = |pod: &Value| ["Succeeded", "Failed"].contains(&text(pod, "/status/phase"));
     let ended = ctx.pod("the pod to end", "keys", has_ended).await?;
     check(ended["status"]["phase"] == "Succeeded", "the container has a keyring that the cluster did not create")
+}
+
+/// No load is simulated: one pod spins, and one sleeps.
+async fn measured_use_scales(ctx: TestContext) -> Outcome {
+    for (app, script) in [("busy", "while :; do :; done"), ("idle", "exec sleep 600")] {
+        let container = json!({"name": "c", "image": "redis:7", "command": ["sh", "-c", script],
+            "resources": {"limits": {"cpu": "100m"}}});
+        let template = json!({"metadata": {"labels": {"app": app}}, "spec": {"containers": [container]}});
+        let spec = json!({"selector": {"matchLabels": {"app": app}}, "template": template});
+        ctx.client.post(DEPLOYMENTS, json!({"metadata": {"name": app}, "spec": spec})).await?;
+    }
+    let has_ready =
+        |count: u64| move |deployment: &Value| (deployment["status"]["readyReplicas"] == count).then_some(());
+    for app in ["busy", "idle"] {
+        ctx.until("the pod to run", &format!("{DEPLOYMENTS}/{app}"), has_ready(1)).await?;
+    }
+    // The first sample of a pod includes its start.
+    ctx.until("the use of both pods to be measured", POD_METRICS, |list| {
+        (millicores(list, "busy")? > 20 && millicores(list, "idle")? < 5).then_some(())
+    })
+    .await?;
+
+    for app in ["busy", "idle"] {
+        let cpu = json!({"name": "cpu", "target": {"type": "AverageValue", "averageValue": "10m"}});
+        let spec = json!({"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": app},
+            "maxReplicas": 2, "metrics": [{"type": "Resource", "resource": cpu}]});
+        ctx.client.post(AUTOSCALERS, json!({"metadata": {"name": app}, "spec": spec})).await?;
+    }
+    ctx.until("a second busy pod", &format!("{DEPLOYMENTS}/busy"), has_ready(2)).await?;
+    let decided = |it: &Value| (condition(it, "ScalingActive") == "True").then(|| it["status"].clone());
+    let status = ctx.until("a decision on the idle pod", &format!("{AUTOSCALERS}/idle"), decided).await?;
+    check(status["desiredReplicas"] == 1, format!("the idle pod is scaled: {status}"))
+}
+
+/// The CPU that a pod with this label uses, from a list of metrics.
+fn millicores(list: &Value, app: &str) -> Option<u64> {
+    let pod = list["items"].as_array()?.iter().find(|pod| text(pod, "/metadata/labels/app") == app)?;
+    let nanocores: u64 = text(pod, "/containers/0/usage/cpu").strip_suffix('n')?.parse().ok()?;
+    Some(nanocores / 1_000_000)
 }
