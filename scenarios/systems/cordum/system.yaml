@@ -920,6 +920,8 @@ accepted:
     reason: kubectl does not build an overlay that refers to files above its own folder (finding 14)
     link: FINDINGS.md#finding-14
   - promise: settings.reload
+    check: procedures.printed/command-works
+    subject: kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default
     reason: the gateway's image has no redis-cli, and Redis serves neither without TLS nor without a password (finding 20)
     link: FINDINGS.md#finding-20
   - promise: troubleshooting.api-key
@@ -1348,6 +1350,16 @@ procedures:
     overlays: [production]
   - says: Force config reload
     commands: [kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default]
+    expect: {reloaded: cordum-api-gateway}
+    within: 1m
+    promise: settings.reload
+    overlays: [production]
+  # The corrected command (finding 20): in a pod that has redis-cli, with TLS and the password. `-e` fails on an error reply.
+  - says: Force config reload, corrected
+    commands:
+      - |-
+        kubectl exec -n cordum cordum-redis-0 -c redis -- sh -c '. /etc/redis/conf/cli.sh
+        cli -c -e DEL cfg:system:default'
     expect: {reloaded: cordum-api-gateway}
     within: 1m
     promise: settings.reload
