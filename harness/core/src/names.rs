@@ -56,7 +56,6 @@ names! {
     INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated",
     JOB_ENDS = "job-ends",
     JOBS_DONE = "jobs-done",
-    JOBS_END_ONCE = "jobs-end-once",
     LOG_ARCHIVED = "log-archived",
     MAJORITY_SERVED = "majority-served",
     MANIFESTS_ACCEPTED = "manifests-accepted",
@@ -72,6 +71,8 @@ names! {
     NAMES_COVERED = "names-covered",
     NOTHING_ACKNOWLEDGED = "nothing-acknowledged",
     NONE_LEFT_OVER = "none-left-over",
+    NO_JOB_DUPLICATED = "no-job-duplicated",
+    NO_JOB_LOST = "no-job-lost",
     NO_REPEATED_WARNINGS = "no-repeated-warnings",
     NO_UNKNOWN_VALUES = "no-unknown-values",
     ONE_PRIMARY = "one-primary",
@@ -130,6 +131,9 @@ names! {
     WORKLOAD_STARTS = "workload-starts",
     WRITES_NEED_QUORUM = "writes-need-quorum",
 }
+
+/// [`NO_JOB_LOST`] and [`NO_JOB_DUPLICATED`] as one check. Only older recorded runs have it.
+pub const JOBS_END_ONCE: &str = "jobs-end-once";
 
 names! {
     /// The checks that compare manifests with a contract. Reports show their names.

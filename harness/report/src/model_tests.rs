@@ -331,7 +331,7 @@ fn scenarios_without_a_verdict_are_known() {
 fn an_accepted_failure_is_named_with_its_check_and_subject() {
     for (check, subject, expected) in [
         (None, None, "jobs"),
-        (Some("node.loss/jobs-end-once"), None, "jobs (node.loss/jobs-end-once)"),
+        (Some("node.loss/no-job-lost"), None, "jobs (node.loss/no-job-lost)"),
         (Some("pod.kill/messages-intact"), Some("nats"), "jobs (pod.kill/messages-intact of nats)"),
     ] {
         let (check, subject) = (check.map(str::to_owned), subject.map(str::to_owned));

@@ -103,7 +103,7 @@ pub fn jobs(
 ) {
     let objective = ctx.deployment().contract.objectives.jobs.as_ref();
     let promise = objective.map_or(promise, |jobs| jobs.promise.as_str());
-    let check = ctx.check(names::JOBS_END_ONCE, promise).about(Subject::client(client));
+    let check = ctx.check("jobs", promise).about(Subject::client(client));
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
 }
 
@@ -112,7 +112,7 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
     let mut are_done = true;
     for pipeline in ctx.deployment().pipelines() {
         let client = pipeline.name.value.clone();
-        let check = check.named(names::JOBS_END_ONCE).about(Subject::client(&client));
+        let check = check.named("jobs").about(Subject::client(&client));
         let seen = histories.of(&client).and_then(|it| not_done(it, &pipeline.done_state, pipeline.done_within.0));
         if let Some(finding) = seen.filter(|it| matches!(it, Finding::JobsNotDone { states, .. } if !states.is_empty()))
         {

@@ -878,19 +878,20 @@ accepted:
     overlays: [base, local]
     reason: the base has no volume for NATS, so its streams are gone with its pod (finding 42)
     link: FINDINGS.md#finding-42
-  # Each scenario that may replace the pod of NATS or Redis. `worker.loss` does not, and judges the promise.
+  # Each scenario that may replace the pod of NATS or Redis. `worker.loss` does not, and judges losses.
+  # Duplicated jobs are accepted nowhere.
   - &jobs-are-lost
     promise: scheduler.locking
-    check: release.restart/jobs-end-once
+    check: release.restart/no-job-lost
     overlays: [base, local]
     reason: the base has no volumes for NATS and Redis, so accepted jobs are gone with their pods (finding 42)
     link: FINDINGS.md#finding-42
-  - {<<: *jobs-are-lost, check: release.rollback/jobs-end-once}
-  - {<<: *jobs-are-lost, check: pod.kill/jobs-end-once}
-  - {<<: *jobs-are-lost, check: drain.nodes/jobs-end-once}
-  - {<<: *jobs-are-lost, check: node.loss/jobs-end-once}
-  - {<<: *jobs-are-lost, check: node.freeze/jobs-end-once}
-  - {<<: *jobs-are-lost, check: node.isolation/jobs-end-once}
+  - {<<: *jobs-are-lost, check: release.rollback/no-job-lost}
+  - {<<: *jobs-are-lost, check: pod.kill/no-job-lost}
+  - {<<: *jobs-are-lost, check: drain.nodes/no-job-lost}
+  - {<<: *jobs-are-lost, check: node.loss/no-job-lost}
+  - {<<: *jobs-are-lost, check: node.freeze/no-job-lost}
+  - {<<: *jobs-are-lost, check: node.isolation/no-job-lost}
   - promise: kubernetes.keeps-data
     subject: nats
     overlays: [helm]

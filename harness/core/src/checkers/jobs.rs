@@ -27,6 +27,27 @@ impl Report {
     pub fn conclude(&self) -> Conclusion {
         Conclusion::of(&self.findings, &self.insufficient)
     }
+
+    /// Judges only the jobs that are gone or never ended.
+    pub fn conclude_losses(&self) -> Conclusion {
+        let losses: Vec<Anomaly> = self.findings.iter().filter(|found| is_loss(found)).cloned().collect();
+        Conclusion::of(&losses, &self.insufficient)
+    }
+
+    /// Judges all other anomalies: a second end, a needless run, a shared id, more jobs than submissions. A job that is
+    /// gone shows none of these, so at least one must be left.
+    pub fn conclude_duplicates(&self) -> Conclusion {
+        let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
+        let mut insufficient = self.insufficient.clone();
+        if insufficient.is_empty() && self.accepted.lost == self.accepted.acked {
+            insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen: 0, needed: 1 });
+        }
+        Conclusion::of(&duplicates, &insufficient)
+    }
+}
+
+fn is_loss(anomaly: &Anomaly) -> bool {
+    matches!(anomaly, Anomaly::Lost { .. } | Anomaly::NotEnded { .. })
 }
 
 /// A job's final known state. A later observation replaces an earlier one, but the completion count never decreases.

@@ -113,7 +113,7 @@ pub struct Consumer {
     pub excused: Vec<TimeWindow>,
 }
 
-/// Checks that every accepted job completed once and was not rerun unnecessarily.
+/// Checks that no accepted job was lost, and separately that none completed twice or was rerun unnecessarily.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Jobs {
     pub check: Check,

@@ -139,11 +139,25 @@ impl Consumer {
 }
 
 impl Jobs {
-    pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+    pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
+        let client = self.client.as_str();
+        // An older recorded run keeps its single result, which it may have accepted.
+        let is_combined = self.check.id.name() == names::JOBS_END_ONCE;
+        let [lost, duplicated] = [names::NO_JOB_LOST, names::NO_JOB_DUPLICATED].map(|name| self.check.named(name));
+        let Some(history) = history else {
+            let checks = if is_combined { vec![&self.check] } else { vec![&lost, &duplicated] };
+            return checks.into_iter().map(|check| check.unknown(no_history(client))).collect();
+        };
         let mut report = jobs::check(history, NEEDED);
         report.findings.extend(job_runs::check(history, self.faults.as_deref()));
-        concluded(&self.check, (history, &self.client), report.conclude(), report.accepted.acked)
+        let accepted = report.accepted.acked;
+        if is_combined {
+            return vec![concluded(&self.check, (history, client), report.conclude(), accepted)];
+        }
+        vec![
+            concluded(&lost, (history, client), report.conclude_losses(), accepted),
+            concluded(&duplicated, (history, client), report.conclude_duplicates(), accepted - report.accepted.lost),
+        ]
     }
 }
 

@@ -42,7 +42,7 @@ impl CheckInput {
             Self::Writes(input) => Checked::all(input.check(histories(&input.client))),
             Self::Messages(input) => Checked::one(input.check(histories(&input.client))),
             Self::Consumer(input) => Checked::one(input.check(histories(&input.client))),
-            Self::Jobs(input) => Checked::one(input.check(histories(&input.client))),
+            Self::Jobs(input) => Checked::all(input.check(histories(&input.client))),
             Self::Unavailability(input) => Checked::one(input.check(histories(&input.client))),
             Self::Cuts(input) => Checked::one(input.check(histories(&input.client))),
             Self::Failures(input) => Checked::one(input.check(histories(&input.client))),

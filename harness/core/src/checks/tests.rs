@@ -8,7 +8,7 @@ use super::*;
 use crate::check::{Check, Outcome, Situation, Subject};
 use crate::checkers::TimeWindow;
 use crate::checkers::dns::PodAddress;
-use crate::checkers::testing::{attempt, history, message, publish, set, set_wait, stream, value};
+use crate::checkers::testing::{attempt, history, job, message, publish, set, set_wait, stream, submit, value};
 use crate::contract::network::{Expected, Protocol};
 use crate::dataset::Compared;
 use crate::dataset::nats::{Consumer as KeptConsumer, Message, NatsDump, Stream};
@@ -71,6 +71,47 @@ fn without_a_history_the_outcome_is_unknown() {
 fn jobs() -> CheckInput {
     let faults = Some(vec![TimeWindow { from_us: 1, to_us: 2 }]);
     CheckInput::Jobs(Jobs { check: check("jobs"), client: "jobs".into(), faults })
+}
+
+/// Thirty accepted jobs: the first have the given states, the others succeeded once.
+fn submitted(first: &[Observation]) -> History {
+    let ids = || (0..30_u64).map(|n| (n.to_string(), n * 10));
+    let attempts = ids().map(|(id, at)| submit(&id, &id, at, OperationOutcome::Ok)).collect();
+    let others = ids().skip(first.len()).map(|(id, _)| job(&id, Some("SUCCEEDED"), true, 1));
+    history(attempts, first.iter().cloned().chain(others).collect(), Dump::Jobs)
+}
+
+#[test]
+fn lost_and_duplicated_jobs_are_judged_separately() {
+    use Outcome::{Broken, Held, Unknown};
+    let gone = |id: &str| job(id, None, false, 0);
+    let twice = |id: &str| job(id, Some("SUCCEEDED"), true, 2);
+    for (first, expected) in [
+        (vec![], [Held, Held]),
+        (vec![gone("0")], [Broken, Held]),
+        (vec![job("0", Some("PENDING"), false, 0)], [Broken, Held]),
+        (vec![twice("0")], [Held, Broken]),
+        (vec![gone("0"), twice("1")], [Broken, Broken]),
+        ((0..30_u64).map(|n| gone(&n.to_string())).collect(), [Broken, Unknown]),
+    ] {
+        let history = submitted(&first);
+        let checked = jobs().check(|_| Some(&history));
+        let names: Vec<&str> = checked.results.iter().map(|result| result.check.id.name()).collect();
+        assert_eq!(names, ["no-job-lost", "no-job-duplicated"]);
+        assert_eq!(outcomes(&checked), expected, "{first:?}");
+    }
+}
+
+#[test]
+fn jobs_of_an_older_recorded_run_have_one_result() {
+    let input = CheckInput::Jobs(Jobs { check: check("jobs-end-once"), client: "jobs".into(), faults: None });
+    for first in [job("0", None, false, 0), job("0", Some("SUCCEEDED"), true, 2)] {
+        let history = submitted(&[first]);
+        let checked = input.check(|_| Some(&history));
+        assert_eq!(outcomes(&checked), [Outcome::Broken]);
+        assert_eq!(checked.results[0].check, check("jobs-end-once"));
+    }
+    assert_eq!(outcomes(&input.check(|_| None)), [Outcome::Unknown]);
 }
 
 fn shard(name: &str) -> OperationGroup {

@@ -95,6 +95,8 @@ pub(super) fn expected(check: &Check) -> String {
         names::JOB_ENDS => format!("{of} completes"),
         names::JOBS_DONE => "jobs are accepted and completed in time while the system is healthy".to_owned(),
         names::JOBS_END_ONCE => "every accepted job finishes exactly once".to_owned(),
+        names::NO_JOB_DUPLICATED => "no job finishes twice or is rerun needlessly".to_owned(),
+        names::NO_JOB_LOST => "every accepted job finishes".to_owned(),
         names::LOG_ARCHIVED => format!("the write-ahead log of {of} is archived"),
         names::MAJORITY_SERVED => during(&format!("clients of {of} are served")),
         names::MANIFESTS_ACCEPTED => "the API accepts every object".to_owned(),

@@ -63,7 +63,7 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (name, Finding::History { acknowledged, anomalies }) => {
             let things = match name {
-                names::JOBS_END_ONCE => "accepted jobs".to_owned(),
+                names::JOBS_END_ONCE | names::NO_JOB_DUPLICATED | names::NO_JOB_LOST => "accepted jobs".to_owned(),
                 names::READS_CURRENT | names::TRANSACTIONS_WHOLE => format!("reads of {of}"),
                 names::REVISIONS_KEPT => format!("writes that {of} had acknowledged"),
                 names::CONSUMER_RESUMES => format!("messages that a consumer of {of} had acknowledged"),

@@ -5,7 +5,7 @@ metadata:
   name: jobs-come-again-after-ten-minutes
   annotations:
     gauntlet.test/breaks: scheduler.locking
-    gauntlet.test/check: worker.loss/jobs-end-once
+    gauntlet.test/check: worker.loss/no-job-lost
 resources:
   - ../../../deploy/k8s/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: another-run-begins-anew
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: release.migration/jobs-end-once
+    gauntlet.test/check: release.migration/no-job-lost
 resources:
   - ../../../deploy/production
 patches:

@@ -5,7 +5,7 @@ metadata:
   name: confirmed-before-the-work
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: release.restart/jobs-end-once
+    gauntlet.test/check: release.restart/no-job-lost
 resources:
   - ../../../deploy/production
 patches:

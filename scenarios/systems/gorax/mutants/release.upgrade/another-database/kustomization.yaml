@@ -5,7 +5,7 @@ metadata:
   name: another-database
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: release.upgrade/jobs-end-once
+    gauntlet.test/check: release.upgrade/no-job-lost
 resources:
   - ../../../deploy/production
 patches:

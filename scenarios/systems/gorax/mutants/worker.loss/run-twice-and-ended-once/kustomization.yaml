@@ -5,7 +5,7 @@ metadata:
   name: run-twice-and-ended-once
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: worker.loss/jobs-end-once
+    gauntlet.test/check: worker.loss/no-job-duplicated
 resources:
   - ../../../deploy/production
 patches:

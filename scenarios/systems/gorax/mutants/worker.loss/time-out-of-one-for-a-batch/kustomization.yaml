@@ -6,7 +6,7 @@ metadata:
   name: time-out-of-one-for-a-batch
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: worker.loss/jobs-end-once
+    gauntlet.test/check: worker.loss/no-job-duplicated
 resources:
   - ../../../deploy/production
 patches:

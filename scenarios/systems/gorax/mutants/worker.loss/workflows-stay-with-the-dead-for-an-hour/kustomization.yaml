@@ -5,7 +5,7 @@ metadata:
   name: workflows-stay-with-the-dead-for-an-hour
   annotations:
     gauntlet.test/breaks: workflows
-    gauntlet.test/check: worker.loss/jobs-end-once
+    gauntlet.test/check: worker.loss/no-job-lost
 resources:
   - ../../../deploy/production
 patches:

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: hermes-confirms-first
   annotations:
-    gauntlet.test/check: worker.loss/jobs-end-once
+    gauntlet.test/check: worker.loss/no-job-lost
 resources:
   - ../../../deploy/production
 patches:
