@@ -87,8 +87,9 @@ impl InterruptedJobs {
         self.repeated + self.skipped + self.unfinished == 0
     }
 
-    /// A system may give up on some jobs, as its final states allow, but not on all. Unfinished jobs are judged by
-    /// [`jobs`](super::jobs).
+    /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
+    /// the workers are down, or after a later kill hit the worker that it was redelivered to; the history shows neither.
+    /// If success is the only final state, every job must be repeated: [`jobs`](super::jobs) judges unfinished ones.
     pub fn outcome(&self) -> Outcome {
         if self.skipped > 0 {
             Outcome::Broken
