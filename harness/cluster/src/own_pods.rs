@@ -75,7 +75,7 @@ fn only_lack_room(refusals: &[Refusal]) -> bool {
 
 /// Whether the API's message says that a quota is exceeded, is not yet computed, or was changed by a concurrent request.
 /// The status codes are those of other refusals, too.
-pub fn lacks_room(message: &str) -> bool {
+fn lacks_room(message: &str) -> bool {
     ["exceeded quota:", "status unknown for quota:", "Operation cannot be fulfilled on resourcequotas"]
         .iter()
         .any(|text| message.contains(text))
