@@ -115,7 +115,7 @@ impl<'a> Proxy<'a> {
             return Ok(Ok(proxy));
         }
         let complaint = proxy.complaint().await;
-        proxy.remove().await?;
+        proxy.remove_after_failure(ctx).await;
         match complaint {
             Some(complaint) => Ok(Err(complaint)),
             None => Err(started.err().unwrap_or_else(|| Error::harness("the ingress proxy does not start"))),
@@ -151,8 +151,15 @@ impl<'a> Proxy<'a> {
             Ok(false) => Error::harness("the Traefik proxy for the routes has exited"),
             Err(late) => late,
         };
-        proxy.remove().await?;
+        proxy.remove_after_failure(ctx).await;
         Err(why)
+    }
+
+    /// Deletes a proxy that did not start. A failure must not hide why it did not; the run's cleanup tries again.
+    async fn remove_after_failure(&self, ctx: &ScenarioContext) {
+        if let Err(error) = self.remove().await {
+            ctx.note(format!("the ingress proxy could not be removed: {}", error.message));
+        }
     }
 
     /// The last `[emerg]` message in nginx's log.
