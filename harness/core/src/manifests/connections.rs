@@ -2,7 +2,7 @@
 //! rollout adds pods.
 
 use super::workload::Workload;
-use super::{Manifest, Manifests, list};
+use super::{Manifest, Manifests};
 use crate::contract::Deployment;
 use crate::contract::store::{Connections, Pool, PoolSize};
 use crate::lint::MistakeKind;
@@ -59,24 +59,7 @@ fn pods_at_most(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u32 {
 
 /// A variable that a container sets itself, or has from a ConfigMap.
 fn variable_of(manifests: &Manifests<'_>, workload: &Workload<'_>, name: &str) -> Option<String> {
-    let entry = |map: &Value, key: &str| {
-        let maps = manifests.of_kind("ConfigMap").filter(|it| it.namespace() == workload.namespace);
-        let mut named = maps.filter(|it| map["name"] == it.name());
-        named.find_map(|it| it.object["data"][key].as_str().map(str::to_owned))
-    };
-    let own = |container: &Value| {
-        let variable = list(container, "env").find(|variable| variable["name"] == name)?;
-        let source = &variable["valueFrom"]["configMapKeyRef"];
-        variable["value"].as_str().map(str::to_owned).or_else(|| entry(source, source["key"].as_str()?))
-    };
-    // Of several ConfigMaps the last one counts.
-    let from_maps = |container: &Value| {
-        let sources: Vec<&Value> = list(container, "envFrom").collect();
-        sources.into_iter().rev().find_map(|source| {
-            entry(&source["configMapRef"], name.strip_prefix(source["prefix"].as_str().unwrap_or_default())?)
-        })
-    };
-    workload.containers().find_map(|container| own(container).or_else(|| from_maps(container)))
+    workload.containers().find_map(|container| manifests.environment(workload.namespace, container).remove(name))
 }
 
 #[cfg(test)]

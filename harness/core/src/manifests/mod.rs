@@ -171,6 +171,33 @@ impl<'a> Manifests<'a> {
         self.all.iter().copied().filter(move |manifest| manifest.kind() == kind)
     }
 
+    /// The variables of a container whose values are in the manifests: literal ones and those from ConfigMaps.
+    pub fn environment(&self, namespace: &str, container: &Value) -> BTreeMap<String, String> {
+        let data = |source: &Value| {
+            let is_it = |map: &&Manifest| map.namespace() == namespace && source["name"] == map.name();
+            self.of_kind("ConfigMap").find(is_it).and_then(|map| map.object["data"].as_object())
+        };
+        let mut variables = BTreeMap::new();
+        for source in list(container, "envFrom") {
+            let prefix = source["prefix"].as_str().unwrap_or_default();
+            for (key, value) in data(&source["configMapRef"]).into_iter().flatten() {
+                variables.extend(value.as_str().map(|value| (format!("{prefix}{key}"), value.to_owned())));
+            }
+        }
+        for variable in list(container, "env") {
+            let name = variable["name"].as_str().unwrap_or_default();
+            let source = &variable["valueFrom"]["configMapKeyRef"];
+            let value = variable["value"].as_str().or_else(|| data(source)?.get(source["key"].as_str()?)?.as_str());
+            match value {
+                Some(value) => variables.insert(name.to_owned(), value.to_owned()),
+                // An optional reference that finds nothing sets nothing.
+                None if source["optional"] == true => None,
+                None => variables.remove(name),
+            };
+        }
+        variables
+    }
+
     /// Custom resources of kinds that the manifests do not define.
     pub fn undefined(&self) -> impl Iterator<Item = &'a Manifest> {
         let is_defined = |manifest: &Manifest| {

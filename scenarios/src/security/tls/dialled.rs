@@ -22,9 +22,10 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     };
     let mut names = Vec::new();
     for client in all.iter().filter_map(|manifest| Workload::of(manifest).or_else(|| Workload::of_pod(manifest))) {
-        let environments = client.all_containers().map(|container| environment(&all, client.namespace, container));
-        let values = environments.filter(|it| !overrides_name(it)).flat_map(BTreeMap::into_values);
-        for (host, from) in values.flat_map(addresses) {
+        let environments = client.all_containers().map(|container| manifests.environment(client.namespace, container));
+        let values: Vec<String> =
+            environments.filter(|it| !overrides_name(it)).flat_map(BTreeMap::into_values).collect();
+        for (host, from) in values.iter().flat_map(|value| addresses(value)) {
             let named = service_of(host, server.name, client.namespace);
             let is_named = |service: &Manifest| named == Some((service.name(), service.namespace()));
             if manifests.services(&server).any(|service| is_named(service) && forwards(service, from.unwrap_or(port))) {
@@ -35,29 +36,8 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     names
 }
 
-/// A container's variables whose values are in the manifests: literal ones and those from ConfigMaps.
-fn environment<'a>(all: &'a [Manifest], namespace: &str, container: &'a Value) -> BTreeMap<String, &'a str> {
-    let data = |source: &Value| {
-        let mut maps = all.iter().filter(|it| it.kind() == "ConfigMap" && it.namespace() == namespace);
-        maps.find(|map| source["name"] == map.name()).and_then(|map| map.object["data"].as_object())
-    };
-    let mut variables = BTreeMap::new();
-    for source in list(container, "envFrom") {
-        let prefix = source["prefix"].as_str().unwrap_or_default();
-        for (key, value) in data(&source["configMapRef"]).into_iter().flatten() {
-            variables.insert(format!("{prefix}{key}"), value.as_str().unwrap_or_default());
-        }
-    }
-    for variable in list(container, "env") {
-        let source = &variable["valueFrom"]["configMapKeyRef"];
-        let value = variable["value"].as_str().or_else(|| data(source)?.get(source["key"].as_str()?)?.as_str());
-        variables.insert(variable["name"].as_str().unwrap_or_default().to_owned(), value.unwrap_or_default());
-    }
-    variables
-}
-
 /// Whether a variable such as `REDIS_TLS_SERVER_NAME` may make the client verify another name than the one it dials.
-fn overrides_name(variables: &BTreeMap<String, &str>) -> bool {
+fn overrides_name(variables: &BTreeMap<String, String>) -> bool {
     variables.iter().any(|(name, value)| !value.is_empty() && name.replace('_', "").ends_with("TLSSERVERNAME"))
 }
 
