@@ -1,7 +1,7 @@
 //! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
 
 use gauntlet_core::ingress::{CertificateProblem, IngressMistake};
-use gauntlet_core::manifests::certificate::{self, first_in};
+use gauntlet_core::manifests::certificate::{entries_naming, first_in};
 use gauntlet_core::manifests::{Manifest, list};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::ring;
@@ -21,7 +21,8 @@ pub struct Host {
     pub name: String,
     /// Whether an entry of `tls` names it, perhaps with a wildcard. Otherwise it may be meant for plain HTTP.
     pub is_named: bool,
-    /// The Secret of its `tls` entry, or else those of all entries.
+    /// The Secret of its `tls` entry, or else those of all entries: ingress-nginx then looks for a certificate that
+    /// covers the host, whichever hosts its entry names.
     pub secrets: Vec<String>,
 }
 
@@ -44,12 +45,11 @@ fn of_ingress(ingress: &Manifest) -> Vec<Host> {
     let host = |name: &str| {
         let is_it = |host: &Value| host.as_str().is_some_and(|host| host.eq_ignore_ascii_case(name));
         let own = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_it));
-        let mut patterns = list(spec, "tls").flat_map(|entry| list(entry, "hosts")).filter_map(Value::as_str);
         Host {
             ingress: ingress.name().to_owned(),
             namespace: ingress.namespace().to_owned(),
             name: name.to_owned(),
-            is_named: patterns.any(|pattern| certificate::covers(pattern, name)),
+            is_named: !entries_naming(&ingress.object, name).is_empty(),
             secrets: match own {
                 Some(entry) => secret(entry).into_iter().collect(),
                 None => list(spec, "tls").filter_map(secret).collect(),

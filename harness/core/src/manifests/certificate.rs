@@ -20,14 +20,18 @@ pub enum ServerCertificate {
 
 /// The names of an Ingress's TLS Secrets for a host. Without any, the controller presents its default certificate.
 pub fn secrets_of_ingress<'a>(ingress: &'a Value, host: &str) -> Vec<&'a str> {
-    let entries = || list(&ingress["spec"], "tls");
-    let names_it = |entry: &&Value| list(entry, "hosts").filter_map(Value::as_str).any(|name| covers(name, host));
-    let own: Vec<&Value> = entries().filter(names_it).collect();
+    let own = entries_naming(ingress, host);
     // An entry without hosts applies to hosts that no other entry names.
-    let others = || entries().filter(|entry| list(entry, "hosts").next().is_none()).collect();
+    let others = || list(&ingress["spec"], "tls").filter(|entry| list(entry, "hosts").next().is_none()).collect();
     let entries = if own.is_empty() { others() } else { own };
     let names = entries.into_iter().filter_map(|entry| entry["secretName"].as_str());
     names.filter(|name| !name.is_empty()).collect()
+}
+
+/// The entries of an Ingress's `tls` that name a host, exactly or with a wildcard.
+pub fn entries_naming<'a>(ingress: &'a Value, host: &str) -> Vec<&'a Value> {
+    let names_it = |entry: &&Value| list(entry, "hosts").filter_map(Value::as_str).any(|name| covers(name, host));
+    list(&ingress["spec"], "tls").filter(names_it).collect()
 }
 
 /// Whether a pattern matches a host, exactly or with `*` in place of its leading labels.
