@@ -20,6 +20,8 @@ pub struct Plan<'a> {
     pub kinds: Vec<String>,
     /// Other users' namespaces in which Gauntlet's pods will run temporarily.
     pub beside: BTreeSet<String>,
+    /// Whether the TLS keys of Ingresses are copied to the namespace of the ingress controller.
+    pub copies_keys: bool,
     /// Scenarios by name, and what each does.
     pub scenarios: Vec<(String, &'static str)>,
     pub keep: bool,
@@ -45,6 +47,10 @@ impl fmt::Display for Plan<'_> {
             let beside: Vec<&str> = self.beside.iter().map(String::as_str).collect();
             let pods = "pods that receive no traffic, during network tests, also in the shared namespaces";
             writeln!(f, "           {pods}: {}", beside.join(", "))?;
+        }
+        if self.copies_keys {
+            let copy = "a temporary copy of the Ingresses' certificates and private keys";
+            writeln!(f, "           {copy}, in a Secret in the namespace ingress-nginx")?;
         }
         writeln!(f, "  disturb  {}", self.nodes())?;
         writeln!(f, "  run      these scenarios on what it has created, where the cluster supports them:")?;
@@ -121,6 +127,7 @@ mod tests {
             objects,
             kinds: vec!["CustomResourceDefinition x".to_owned()],
             beside: ["monitoring".to_owned()].into(),
+            copies_keys: true,
             scenarios: vec![("backup.redis".to_owned(), "every shard is backed up, lost, and restored")],
             keep: false,
         }
@@ -138,6 +145,7 @@ mod tests {
             "2 objects: 1 ClusterRole, 1 Deployment",
             "no node (--allow-node-faults",
             "also in the shared namespaces: monitoring",
+            "private keys, in a Secret in the namespace ingress-nginx",
             "backup.redis: every shard is backed up, lost, and restored",
         ] {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");

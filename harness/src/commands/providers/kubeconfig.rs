@@ -90,6 +90,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
     let mut namespaces = ownership::namespaces(objects);
     namespaces.extend(prerequisites.namespaces.iter().map(|name| name.value.clone()));
     let needs = deployment.map(|deployment| engine_plan::needs(&planned, deployment)).unwrap_or_default();
+    let has_tls = |object: &Value| object["kind"] == "Ingress" && object["spec"]["tls"].is_array();
     consent::Plan {
         cluster,
         capabilities: cluster.capabilities(&needs),
@@ -101,6 +102,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
             .map(|file| format!("the CustomResourceDefinitions of {}", file.path.value))
             .collect(),
         beside: peers.filter(|_| tries("network.matrix")).map(|peer| peer.namespace.clone()).collect(),
+        copies_keys: tries("ingress.routes") && objects.iter().any(has_tls),
         scenarios: planned
             .iter()
             .map(|planned| (planned.scenario.info().name.to_owned(), planned.scenario.info().summary))
