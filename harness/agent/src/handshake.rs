@@ -23,10 +23,11 @@ use crate::workload::connection::accepting_any;
 /// For all handshakes together.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Record types, the type of a handshake message and an alert (RFC 4346).
+/// Record types, the type of a handshake message and two alerts (RFC 4346).
 const ALERT: u8 = 21;
 const HANDSHAKE: u8 = 22;
 const SERVER_HELLO: u8 = 2;
+const HANDSHAKE_FAILURE: u8 = 40;
 const PROTOCOL_VERSION: u8 = 70;
 
 #[derive(Args)]
@@ -104,11 +105,12 @@ async fn accepts_old(args: &HandshakeArgs, minor: u8) -> Result<bool> {
     is_accepted(header[0], &record, minor)
 }
 
-/// Interprets the server's first record. Other alerts, as for lack of a common cipher, say nothing about the version.
+/// Interprets the server's first record. A version is also refused for lack of a common cipher, as with an Ed25519
+/// certificate, which needs TLS 1.2. Other alerts say nothing about the version.
 fn is_accepted(kind: u8, record: &[u8], minor: u8) -> Result<bool> {
     match (kind, record) {
         (HANDSHAKE, [SERVER_HELLO, _, _, _, 3, chosen, ..]) => Ok(*chosen == minor),
-        (ALERT, [_, PROTOCOL_VERSION]) => Ok(false),
+        (ALERT, [_, HANDSHAKE_FAILURE | PROTOCOL_VERSION]) => Ok(false),
         (ALERT, [_, alert]) => bail!("the server sent alert {alert}"),
         _ => bail!("the answer is not TLS"),
     }
@@ -139,12 +141,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_alert_about_the_version_or_an_older_version_is_a_refusal() {
+    fn only_an_alert_about_version_or_ciphers_or_an_older_version_is_a_refusal() {
         for (kind, record, expected) in [
             (HANDSHAKE, vec![SERVER_HELLO, 0, 0, 70, 3, 2, 9], Some(true)),
             (HANDSHAKE, vec![SERVER_HELLO, 0, 0, 70, 3, 1, 9], Some(false)),
             (ALERT, vec![2, PROTOCOL_VERSION], Some(false)),
-            (ALERT, vec![2, 40], None),
+            (ALERT, vec![2, HANDSHAKE_FAILURE], Some(false)),
+            (ALERT, vec![2, 80], None),
             (b'H', vec![], None),
         ] {
             assert_eq!(is_accepted(kind, &record, 2).ok(), expected, "{kind} {record:?}");

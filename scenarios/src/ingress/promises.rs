@@ -162,11 +162,12 @@ impl Promises<'_> {
         })
     }
 
-    /// Tries each version with one host, since the controller has the same versions for all.
+    /// Tries each version with the default server, since the controller has the same versions for all hosts. Its
+    /// certificate works with every version, whereas a host's own may not.
     async fn tls_versions(&self) -> Option<CheckResult> {
-        let wanted = self.wanted.get("ssl-protocols")?;
+        let wanted = self.wanted.get("ssl-protocols").filter(|_| !self.routes.is_empty())?;
         let check = self.check(names::TLS_VERSIONS, &["ssl-protocols"]);
-        let host = self.routes.first()?.host.as_deref().unwrap_or("any.example");
+        let host = "default.invalid";
         let configured = tls_versions::configured(self.ctx.deployed_objects());
         let tried = self.proxy.handshakes(host).await;
         Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
