@@ -3,7 +3,7 @@
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::expectation::{ANSWERS, DRAINS, Expectation, REFERS, SERVES, STARTS};
+use gauntlet_core::expectation::{self, Expectation, REFERS};
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::manifests::{Manifest, Manifests as Known};
@@ -57,7 +57,7 @@ impl Scenario for Manifests {
                 false => Some(check.broken(Finding::InManifests { mistakes: found })),
             }
         };
-        Some([STARTS, REFERS, ANSWERS, DRAINS, SERVES].into_iter().filter_map(result).collect())
+        Some(expectation::ALL.iter().copied().filter_map(result).collect())
     }
 
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
