@@ -18,7 +18,7 @@ pub use autoscalers::unreachable;
 pub use hook::{Sleep, sleep};
 pub use kind::{LimitedUse, MistakeKind, Reference};
 pub use nginx::{credentials, refused_path};
-pub(crate) use quotas::amount;
+pub(crate) use quotas::{amount, default_of};
 
 use crate::expectation::{ACCEPTED, DRAINS, Expectation, REFERS, SERVES, STARTS};
 use crate::manifests::autoscaler::KEDA;

@@ -4,6 +4,7 @@ use super::{Comparison, Context};
 use crate::check::{CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::finding::PropertyValue;
+use crate::lint::default_of;
 use crate::manifests::list;
 use crate::names;
 use crate::proposal::pods;
@@ -95,20 +96,25 @@ fn of_quota(context: &Context<'_>, promised: &Quota) -> Comparison {
 fn of_limits(context: &Context<'_>, promised: &Limits) -> Comparison {
     let namespace = promised.namespace.as_str();
     let ranges = context.manifests.of_kind("LimitRange").filter(|range| range.namespace() == namespace);
-    let mut limits = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
-    let found = limits.find(|limit| limit["type"] == "Container").unwrap_or(&Value::Null);
-    if found.is_null() {
+    let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
+    let items: Vec<&Value> = items.filter(|item| item["type"] == "Container").collect();
+    if items.is_empty() {
         return Comparison::missing("LimitRange for containers");
     }
     let mut comparison = Comparison::default();
     let expected = &promised.default;
-    for (property, expected, found) in [
-        ("default CPU request", &expected.cpu_request, &found["defaultRequest"]["cpu"]),
-        ("default CPU limit", &expected.cpu_limit, &found["default"]["cpu"]),
-        ("default memory request", &expected.memory_request, &found["defaultRequest"]["memory"]),
-        ("default memory limit", &expected.memory_limit, &found["default"]["memory"]),
+    for (property, expected, of, resource) in [
+        ("default CPU request", &expected.cpu_request, "requests", "cpu"),
+        ("default CPU limit", &expected.cpu_limit, "limits", "cpu"),
+        ("default memory request", &expected.memory_request, "requests", "memory"),
+        ("default memory limit", &expected.memory_limit, "limits", "memory"),
     ] {
-        comparison.quantity(property, expected, found);
+        // Which of several defaults applies is not defined, so all must be as promised.
+        let mut found = items.iter().filter_map(|item| default_of(item, of, resource)).peekable();
+        if found.peek().is_none() {
+            comparison.quantity(property, expected, &Value::Null);
+        }
+        found.for_each(|found| comparison.quantity(property, expected, found));
     }
     comparison
 }

@@ -179,6 +179,13 @@ pub enum MistakeKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         job: Option<String>,
     },
+    /// A quota holds the pods, but not the surge pod without which a rolling update cannot begin.
+    NoRoomForSurge {
+        counted: String,
+        allowed: String,
+        wanted: String,
+        deployment: String,
+    },
     /// A container's limit exceeds the maximum of a LimitRange.
     ExceededLimit {
         resource: String,

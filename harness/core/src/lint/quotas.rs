@@ -3,7 +3,7 @@
 
 use super::{Lint, MistakeKind, Problem};
 use crate::conformance::quantity;
-use crate::expectation::{Expectation, STARTS};
+use crate::expectation::{Expectation, RESTARTS, STARTS};
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, list};
 use serde_json::Value;
@@ -12,7 +12,8 @@ use serde_json::Value;
 const ROUNDING: f64 = 1.000_001;
 
 impl<'a> Lint<'a, '_> {
-    /// Containers that omit a resource that a quota counts, and pods that exceed the quota, alone or while a job runs.
+    /// Containers that omit a resource that a quota counts, and pods that exceed the quota: alone, while a job runs, or
+    /// during a rolling update.
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let (namespace, spec) = (quota.namespace(), &quota.object["spec"]);
         let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
@@ -42,12 +43,29 @@ impl<'a> Lint<'a, '_> {
             let mistake = || MistakeKind::ExceededQuota {
                 counted: counted.clone(),
                 allowed: plain(&spec["hard"][counted]),
-                wanted: format!("{wanted:.2}").replace(".00", ""),
+                wanted: rounded(wanted),
                 job: job.map(|(name, _)| name.to_owned()),
             };
-            (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, mistake())))
+            let exceeded = (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, mistake())));
+            exceeded.or_else(|| self.blocked_rollout(namespace, counted, &spec["hard"][counted]))
         });
         hard().map(|(counted, _)| counted).filter_map(lacking).chain(exceeded).collect()
+    }
+
+    /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
+    /// is enough, since concurrent updates then take turns.
+    fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(Expectation, Problem)> {
+        let surging = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && needs_surge(it));
+        let amounts = surging.filter_map(|it| Some((it.name, self.wanted_by_pod(it, counted)?)));
+        let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
+        let wanted = self.wanted(namespace, counted)? + surge;
+        let mistake = MistakeKind::NoRoomForSurge {
+            counted: counted.to_owned(),
+            allowed: plain(most),
+            wanted: rounded(wanted),
+            deployment: deployment.to_owned(),
+        };
+        (wanted > amount(most)? * ROUNDING).then(|| (RESTARTS, Problem::new(counted, mistake)))
     }
 
     /// The total of a counted resource that the long-running pods of a namespace need.
@@ -76,7 +94,7 @@ impl<'a> Lint<'a, '_> {
             let ranges = self.manifests.of_kind("LimitRange").filter(|it| it.namespace() == workload.namespace);
             let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
             // Which of several defaults applies is not defined.
-            items.filter_map(|item| default_of(item, of, resource)).min_by(f64::total_cmp)
+            items.filter_map(|item| amount(default_of(item, of, resource)?)).min_by(f64::total_cmp)
         };
         match (of, resource) {
             (_, "pods") => Some(1.0),
@@ -114,6 +132,17 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
+/// Whether a rolling update must create a pod before it may stop one. Kubernetes rounds `maxUnavailable` down, 25% by
+/// default, and raises it to 1 if `maxSurge` is zero too.
+fn needs_surge(workload: &Workload<'_>) -> bool {
+    let (strategy, replicas) = (&workload.manifest.object["spec"]["strategy"], workload.initial_replicas());
+    let [unavailable, surge] = ["maxUnavailable", "maxSurge"].map(|field| &strategy["rollingUpdate"][field]);
+    let percent = unavailable.as_str().unwrap_or("25%").trim_end_matches('%').parse::<u64>().ok();
+    let unavailable = unavailable.as_u64().or(percent.map(|percent| replicas.saturating_mul(percent) / 100));
+    let is_rolling = workload.kind == "Deployment" && strategy["type"] != "Recreate" && replicas > 0;
+    is_rolling && unavailable == Some(0) && *surge != 0 && *surge != "0%"
+}
+
 /// Whether a Job or CronJob starts by itself while the long-running pods exist.
 fn runs_beside_services(job: &Workload<'_>) -> bool {
     let object = &job.manifest.object;
@@ -125,15 +154,19 @@ fn runs_beside_services(job: &Workload<'_>) -> bool {
 }
 
 /// The request or limit that an item of a LimitRange gives containers without one.
-fn default_of(item: &Value, of: &str, resource: &str) -> Option<f64> {
+pub(crate) fn default_of<'a>(item: &'a Value, of: &str, resource: &str) -> Option<&'a Value> {
     let fields: &[&str] =
         if of == "requests" { &["defaultRequest", "default", "max", "min"] } else { &["default", "max"] };
-    fields.iter().find_map(|field| amount(&item[*field][resource])).filter(|_| item["type"] == "Container")
+    fields.iter().find_map(|field| item[*field].get(resource)).filter(|_| item["type"] == "Container")
 }
 
 /// Parses a quantity into cores, bytes or a count.
 pub(crate) fn amount(value: &Value) -> Option<f64> {
     value.as_str().map_or_else(|| value.as_f64(), quantity::parse)
+}
+
+fn rounded(amount: f64) -> String {
+    format!("{amount:.2}").replace(".00", "")
 }
 
 fn plain(value: &Value) -> String {
@@ -174,6 +207,31 @@ mod tests {
             other => panic!("{other:?}"),
         });
         found.collect()
+    }
+
+    #[test]
+    fn a_quota_needs_room_for_a_surge_pod_if_no_pod_may_be_unavailable() {
+        for (replicas, pods, strategy, is_blocked) in [
+            (3, 3, json!({}), true),
+            (3, 4, json!({}), false),
+            (4, 4, json!({}), false),
+            (4, 4, json!({"rollingUpdate": {"maxUnavailable": 0}}), true),
+            (4, 4, json!({"rollingUpdate": {"maxUnavailable": "10%"}}), true),
+            (3, 3, json!({"rollingUpdate": {"maxUnavailable": 1}}), false),
+            (3, 3, json!({"rollingUpdate": {"maxSurge": 0}}), false),
+            (3, 3, json!({"type": "Recreate"}), false),
+            (0, 0, json!({}), false),
+        ] {
+            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
+            let spec = json!({"replicas": replicas, "strategy": strategy, "template": template});
+            let all = Manifest::rendered(&[
+                json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {"pods": pods}}}),
+                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
+            ]);
+            let manifests = Manifests::of(&all);
+            let broken: Vec<&str> = Lint::of(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            assert_eq!(broken, Vec::from_iter(is_blocked.then_some(RESTARTS.id)), "{replicas} {pods} {strategy}");
+        }
     }
 
     #[test]

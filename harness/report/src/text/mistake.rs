@@ -92,6 +92,9 @@ pub fn mistake(kind: &MistakeKind) -> String {
             let during = job.as_ref().map(|job| format!(" while the job {job} runs")).unwrap_or_default();
             format!("it limits {counted} to {allowed}, but its pods need {wanted}{during}")
         }
+        MistakeKind::NoRoomForSurge { counted, allowed, wanted, deployment } => {
+            format!("it limits {counted} to {allowed}, but a rolling update of {deployment} needs {wanted}")
+        }
         MistakeKind::ExceededLimit { resource, allowed, container, limit } => {
             format!("it limits {resource} to {allowed}, but container {container} has a limit of {limit}")
         }
