@@ -2,6 +2,7 @@
 
 mod conformance;
 mod manifests;
+mod ports;
 mod ready;
 
 pub use conformance::Conformance;

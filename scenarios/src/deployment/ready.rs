@@ -3,6 +3,7 @@
 //!
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
+use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::redis::replication;
 use crate::running::{self, Instance, Running};
 use crate::workload::ask_once;
@@ -113,7 +114,8 @@ impl Scenario for Ready {
         };
         let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
         let further = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
-        let asking = ctx.asking(ctx.endpoints.iter().cloned().chain(further).chain(pods).collect());
+        let promised = ports::promised(ctx.deployment(), &ctx.view().snapshot());
+        let asking = ctx.asking(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
         let (asked, replicates, is_cut_short) = tokio::join!(ask_once(&asking), replication::check(ctx), watch);
         ctx.phase(Phase::Judge);
         let failed = failed_liveness(ctx, from, &running_since(&ctx.workloads, &ctx.view().snapshot())).await?;
@@ -267,8 +269,6 @@ fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapsh
 
 /// An endpoint for each ready pod of a Service.
 fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
-    /// A low rate: the pods are only probed.
-    const REQUESTS_PER_SECOND: u32 = 5;
     let is_its = |pod: &&Arc<Pod>| {
         pod.namespace().as_ref() == Some(&members.namespace)
             && members.labels.iter().all(|(key, value)| pod.labels().get(key) == Some(value))

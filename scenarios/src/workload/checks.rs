@@ -339,7 +339,8 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> bool {
     // An objective's promise applies if the objective names a URL.
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
-    let promise = objective.and_then(|it| it.promise.as_ref()).map_or(expectation::ANSWERS.id, |it| it.as_str());
+    let promise = objective.and_then(|it| it.promise.as_ref()).map(|it| it.as_str());
+    let promise = promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id);
     let check = ctx.check(names::SERVICE_ANSWERS, promise).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {

@@ -47,6 +47,8 @@ impl Deployment<'_> {
         let unlisted = self.security_of_unlisted().map(|it| (it.promise.as_ref(), CONFORMANCE));
         let replicas = self.workloads().filter(|workload| workload.replicas_in.contains_key(self.overlay_name));
         let replicas = replicas.map(|workload| (workload.replicas_promise.as_ref(), CONFORMANCE));
+        let listening = self.workloads().filter(|workload| workload.kind.is_serving() && !workload.ports.is_empty());
+        let listening = listening.map(|workload| (workload.promise.as_ref(), "deployment.ready"));
         let network = contract.network.iter();
         let network = network.filter(|it| super::deployment::exists(&it.overlays, self.overlay_name));
         let network = network.map(|it| (Some(&it.promise), "network.matrix"));
@@ -61,7 +63,14 @@ impl Deployment<'_> {
         let tokens = self.tokens().map(|it| (Some(&it.promise), "security.tokens"));
         let judged =
             access.chain(tokens).chain(security).chain(replicas).chain(network).chain(monitoring).chain(ingresses);
-        judged.chain(unlisted).chain(traefik).chain(autoscalers).chain(symptoms).chain(procedures).collect()
+        judged
+            .chain(unlisted)
+            .chain(traefik)
+            .chain(autoscalers)
+            .chain(symptoms)
+            .chain(procedures)
+            .chain(listening)
+            .collect()
     }
 
     fn of_stores(&self) -> Vec<Judged<'_>> {

@@ -30,6 +30,8 @@ pub struct Endpoint {
     pub token: Option<String>,
     /// Whether the request comes from a contract rather than a probe. If so, an error response counts as a failure.
     pub is_from_contract: bool,
+    /// The promise that it answers, if it is a port of a workload of the contract.
+    pub promise: Option<String>,
     /// The request rate, if a contract sets one.
     pub requests_per_second: Option<u32>,
     /// Labels of the pods that answer.
@@ -174,6 +176,7 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
             expect: None,
             token: None,
             is_from_contract: false,
+            promise: None,
             requests_per_second: None,
             labels: workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
             replicas: workload.initial_replicas(),

@@ -1,0 +1,72 @@
+//! The ports that the contract lists for workloads, as endpoints for a client. No Service needs to expose them. Pure.
+
+use gauntlet_cluster::ready::{is_ready, pods_of};
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::workload::Workload;
+use gauntlet_core::manifests::endpoint::Endpoint;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+
+/// A low rate for endpoints that only get a connection check.
+pub const REQUESTS_PER_SECOND: u32 = 5;
+
+/// An endpoint for each promised TCP port, on one ready pod of each long-running workload.
+pub fn promised(deployment: Deployment<'_>, snapshot: &Snapshot) -> Vec<Endpoint> {
+    let of = |workload: &Workload| {
+        let ready = pods_of(workload, snapshot).into_iter().filter(|pod| is_ready(pod));
+        of_pod(workload, &*ready.min_by_key(|pod| pod.name_any())?)
+    };
+    deployment.workloads().filter(|workload| workload.kind.is_serving()).filter_map(of).flatten().collect()
+}
+
+fn of_pod(workload: &Workload, pod: &Pod) -> Option<Vec<Endpoint>> {
+    let (promise, address) = (workload.promise.as_ref()?, pod.status.as_ref()?.pod_ip.as_ref()?);
+    let endpoint = |port: u16| Endpoint {
+        name: format!("port {port} of {}", workload.name.value),
+        // Names the NetworkPolicy that admits the client.
+        service: pod.name_any(),
+        namespace: workload.namespace.value.clone(),
+        url: format!("tcp://{address}:{port}"),
+        address: Some(address.clone()),
+        promise: Some(promise.value.clone()),
+        requests_per_second: Some(REQUESTS_PER_SECOND),
+        labels: pod.labels().clone(),
+        replicas: 1,
+        ..Endpoint::default()
+    };
+    Some(workload.ports.iter().map(|it| it.port.value).filter(|port| is_tcp(pod, *port)).map(endpoint).collect())
+}
+
+/// A port counts as TCP unless the pod declares it for other protocols only.
+fn is_tcp(pod: &Pod, port: u16) -> bool {
+    let containers = pod.spec.iter().flat_map(|it| it.containers.iter().chain(it.init_containers.iter().flatten()));
+    let declared = containers.flat_map(|container| container.ports.iter().flatten());
+    let mut declared = declared.filter(|it| it.container_port == i32::from(port)).peekable();
+    declared.peek().is_none() || declared.any(|it| it.protocol.as_deref().is_none_or(|protocol| protocol == "TCP"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn promised_ports_are_probed_unless_they_are_udp_only() {
+        let udp = || json!({"containerPort": 53, "protocol": "UDP"});
+        for (promise, declared, is_probed) in [
+            ("promise: inventory", json!([{"containerPort": 53}]), true),
+            ("promise: inventory", json!([]), true),
+            ("promise: inventory", json!([udp(), {"containerPort": 53, "protocol": "TCP"}]), true),
+            ("promise: inventory", json!([udp()]), false),
+            ("", json!([{"containerPort": 53}]), false),
+        ] {
+            let text = "name: dns\nkind: Deployment\nnamespace: a\nlabels: {}\nports: [{name: dns, port: 53}]\n";
+            let workload: Workload = gauntlet_core::yaml::parse("system.yaml", &format!("{text}{promise}")).unwrap();
+            let spec = json!({"containers": [{"name": "dns", "ports": declared}]});
+            let pod = serde_json::from_value(json!({"spec": spec, "status": {"podIP": "10.244.1.2"}})).unwrap();
+            let urls: Vec<String> = of_pod(&workload, &pod).into_iter().flatten().map(|it| it.url).collect();
+            assert_eq!(urls, Vec::from_iter(is_probed.then_some("tcp://10.244.1.2:53")), "{promise} {declared}");
+        }
+    }
+}
