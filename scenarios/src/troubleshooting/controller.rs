@@ -26,6 +26,23 @@ pub struct Controller<'a> {
     component: ComponentPod<'a>,
 }
 
+/// A route whose backend does not respond.
+pub struct SilentRoute {
+    pub route: Route,
+    /// How a connection failed, in the words of `agent probe`.
+    pub outcome: String,
+}
+
+/// The status with which ingress-nginx responds on a silent route. It connects to endpoints and not to the Service's
+/// address, so it attempts no connection if none is ready.
+pub fn error_status(ready_endpoints: usize, outcome: &str) -> u16 {
+    match (ready_endpoints, outcome) {
+        (0, _) => 503,
+        (_, "timeout") => 504,
+        _ => 502,
+    }
+}
+
 /// The output of `agent probe` for one address.
 #[derive(Deserialize)]
 struct Probed {
@@ -90,24 +107,28 @@ impl<'a> Controller<'a> {
         }
     }
 
-    /// Describes the first route of the live Ingress whose backend does not respond.
+    /// The routes of the live Ingress whose backend does not respond.
     ///
     /// # Errors
     /// The routes could not be probed.
-    pub async fn silent_route(&self, ingress: &str) -> Result<Option<String>, Error> {
+    pub async fn silent_routes(&self, ingress: &str) -> Result<Vec<SilentRoute>, Error> {
         let routes = self.routes(ingress).await?;
-        if let Some(route) = routes.iter().find(|route| route.backend.is_err()) {
-            return Ok(Some(format!("{} leads to no Service", route.url())));
-        }
         let addresses: Vec<&str> = routes.iter().filter_map(|route| route.backend.as_deref().ok()).collect();
-        let targets = format!("--tcp={}", addresses.join(","));
-        let seen: Vec<Probed> = self
-            .component
-            .agent(&["probe", &targets], Duration::ZERO)
-            .await
-            .map_err(|why| Error::harness(format!("cannot probe the routes of the Ingress {ingress}: {why}")))?;
-        let silent = seen.iter().find(|probed| probed.outcome != "open");
-        Ok(silent.map(|probed| format!("{}: {}", probed.target, probed.outcome)))
+        let mut seen: Vec<Probed> = Vec::new();
+        if !addresses.is_empty() {
+            let targets = format!("--tcp={}", addresses.join(","));
+            let probed = self.component.agent(&["probe", &targets], Duration::ZERO).await;
+            seen = probed
+                .map_err(|why| Error::harness(format!("cannot probe the routes of the Ingress {ingress}: {why}")))?;
+        }
+        let silent = |route: Route| {
+            let outcome = match &route.backend {
+                Ok(address) => &seen.iter().find(|it| it.target == *address && it.outcome != "open")?.outcome,
+                Err(_) => "no Service",
+            };
+            Some(SilentRoute { outcome: outcome.to_owned(), route })
+        };
+        Ok(routes.into_iter().filter_map(silent).collect())
     }
 
     async fn routes(&self, ingress: &str) -> Result<Vec<Route>, Error> {
@@ -179,6 +200,15 @@ fn address(url: &str) -> Option<(&str, &str, u16)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_refused_connection_is_a_bad_gateway_only_if_an_endpoint_is_ready() {
+        for (ready, outcome, status) in
+            [(0, "refused", 503), (0, "timeout", 503), (2, "refused", 502), (2, "timeout", 504)]
+        {
+            assert_eq!(error_status(ready, outcome), status, "{ready} {outcome}");
+        }
+    }
 
     #[test]
     fn the_address_of_a_service_is_in_its_url() {

@@ -2,7 +2,7 @@
 
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::troubleshooting::{CauseKind, Sign, Symptom};
+use gauntlet_core::contract::troubleshooting::{CauseKind, RouteStatus, Sign, Symptom};
 use std::collections::BTreeSet;
 
 /// Maximum group size. Each symptom may add a pod, which must fit in the quotas.
@@ -54,7 +54,7 @@ fn touched<'a>(deployment: Deployment<'a>, symptom: &'a Symptom) -> BTreeSet<&'a
     }
     match &symptom.seen {
         Sign::Log(line) => touched.extend([line.workload.as_str()]),
-        Sign::RouteSilent(name) => {
+        Sign::RouteSilent(name) | Sign::RouteStatus(RouteStatus { ingress: name, .. }) => {
             let ingresses = deployment.ingresses().filter(|ingress| ingress.name.value == name.value);
             touched.extend(ingresses.flat_map(|ingress| &ingress.routes).map(|route| route.workload.as_str()));
         }

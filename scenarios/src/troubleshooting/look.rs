@@ -1,6 +1,6 @@
 //! Queries the cluster to detect whether a symptom is present.
 
-use super::controller::Controller;
+use super::controller::{Controller, SilentRoute, error_status};
 use super::sign::{Restarts, not_scaled, pending_claim, ready_endpoints, restarts, shows_on_pods};
 use crate::monitoring::targets::{Live, targets};
 use gauntlet_cluster::access::error_message;
@@ -58,10 +58,8 @@ impl<'a> Look<'a> {
         match &self.symptom.seen {
             Sign::NodeNotReady => Ok(self.nodes()),
             Sign::Log(line) => self.log(line).await,
-            Sign::RouteSilent(ingress) => {
-                let silent = self.controller()?.silent_route(ingress.as_str()).await?;
-                Ok(seen(silent, || format!("every route of {} has a responding backend", ingress.value)))
-            }
+            Sign::RouteSilent(ingress) => self.routes(ingress.as_str(), None).await,
+            Sign::RouteStatus(route) => self.routes(route.ingress.as_str(), Some(route.status)).await,
             Sign::JobsWait(name) => {
                 let waiting = self.controller()?.waiting_job(self.pipeline(name.as_str())?).await?;
                 Ok(seen(waiting, || "a job was done".to_owned()))
@@ -71,6 +69,25 @@ impl<'a> Look<'a> {
                 None => Err(Error::input(format!("the symptom `{}` has no cause", self.symptom.symptom.value))),
             },
         }
+    }
+
+    /// Whether a route fails, with the `expected` status if there is one.
+    async fn routes(&self, ingress: &str, expected: Option<u16>) -> Result<Seen, Error> {
+        let mut seen = Seen { shows: false, state: format!("every route of {ingress} has a responding backend") };
+        for SilentRoute { route, outcome } in self.controller()?.silent_routes(ingress).await? {
+            let ready = match route.backend.as_ref().ok().and_then(|address| address.split('.').next()) {
+                Some(service) => ready_endpoints(&self.slices(&route.namespace, service).await?),
+                None => 0,
+            };
+            let status = error_status(ready, &outcome);
+            let cause = format!("{}: {outcome}, {ready} ready endpoints", route.url());
+            let state = format!("{cause}, for which ingress-nginx responds with {status}");
+            seen = Seen { shows: expected.is_none_or(|expected| expected == status), state };
+            if seen.shows {
+                break;
+            }
+        }
+        Ok(seen)
     }
 
     fn controller(&self) -> Result<&Controller<'a>, Error> {

@@ -51,7 +51,8 @@ impl Scenario for TroubleshootingSymptoms {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        let from_outside = |symptom: &Symptom| matches!(symptom.seen, Sign::RouteSilent(_) | Sign::JobsWait(_));
+        let from_outside =
+            |symptom: &Symptom| matches!(symptom.seen, Sign::RouteSilent(_) | Sign::RouteStatus(_) | Sign::JobsWait(_));
         let controller = match ctx.deployment().troubleshooting().any(from_outside) {
             true => Some(Controller::start(ctx).await?),
             false => None,

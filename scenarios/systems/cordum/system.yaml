@@ -930,6 +930,11 @@ accepted:
     subject: CrashLoopBackOff on gateway
     reason: a container whose Secret lacks the key is never created, so it cannot crash (finding 37)
     link: FINDINGS.md#finding-37
+  - promise: troubleshooting.gateway
+    check: troubleshooting.symptoms/symptom-shows
+    subject: Ingress 502 errors
+    reason: ingress-nginx responds with 503 where no endpoint is ready (finding 50)
+    link: FINDINGS.md#finding-50
   - promise: troubleshooting.init-address
     check: troubleshooting.symptoms/symptom-shows
     subject: ERR Invalid node address
@@ -1422,14 +1427,20 @@ troubleshooting:
     overlays: [production]
   # The old pods would go on answering.
   - symptom: Ingress 502 errors
-    cause:
+    cause: &gateway-not-ready
       kind: Deployment
       name: cordum-api-gateway
       namespace: cordum
       spec:
         strategy: {type: Recreate, rollingUpdate: null}
         template: {spec: {containers: [{name: api-gateway, readinessProbe: {httpGet: {port: 3999}}}]}}
-    seen: {route-silent: cordum}
+    seen: {route-status: {ingress: cordum, status: 502}}
+    promise: troubleshooting.gateway
+    overlays: [local, production]
+  # The real symptom (finding 50).
+  - symptom: Ingress 503 errors
+    cause: *gateway-not-ready
+    seen: {route-status: {ingress: cordum, status: 503}}
     promise: troubleshooting.gateway
     overlays: [local, production]
   # The real symptom (finding 37).

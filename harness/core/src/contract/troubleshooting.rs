@@ -115,10 +115,21 @@ pub enum Sign {
     Log(LogLine),
     /// A backend of this Ingress does not respond to requests from the ingress controller's position in the network.
     RouteSilent(Ref),
+    /// As `RouteSilent`, in a way for which ingress-nginx responds with this status.
+    RouteStatus(RouteStatus),
     /// A job submitted to this pipeline is accepted but not done in time.
     JobsWait(Ref),
     /// A node is not ready.
     NodeNotReady,
+}
+
+/// An error response of the ingress controller.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct RouteStatus {
+    pub ingress: Ref,
+    /// 502 if the backend refuses connections, 503 if it has no ready endpoint, 504 if connections time out.
+    pub status: u16,
 }
 
 /// A line in a log.

@@ -2,7 +2,7 @@
 
 use super::Findings;
 use crate::contract::model::Ref;
-use crate::contract::troubleshooting::{Cause, CauseKind, Sign, Symptom};
+use crate::contract::troubleshooting::{Cause, CauseKind, RouteStatus, Sign, Symptom};
 use crate::contract::workload::{Workload, WorkloadKind};
 use serde_json::{Map, Value};
 
@@ -101,7 +101,7 @@ fn sign(findings: &mut Findings<'_>, entry: &Symptom, cause: &Cause) {
         Sign::NoEndpoints | Sign::NotScraped => (cause.kind == CauseKind::Service, "it shows on a Service"),
         Sign::NotScaled => (cause.kind == CauseKind::HorizontalPodAutoscaler, "it shows on a HorizontalPodAutoscaler"),
         Sign::NodeNotReady => (false, "leave the cause out: a node is stopped"),
-        Sign::Log(_) | Sign::RouteSilent(_) | Sign::JobsWait(_) => (true, ""),
+        Sign::Log(_) | Sign::RouteSilent(_) | Sign::RouteStatus(_) | Sign::JobsWait(_) => (true, ""),
     };
     if !shows {
         let message = format!("a {} does not show this symptom", cause.kind.as_str());
@@ -120,7 +120,10 @@ fn named(findings: &mut Findings<'_>, seen: &Sign) {
                 findings.add(&line.workload, "`has` must not be empty");
             }
         }
-        Sign::RouteSilent(ingress) => {
+        Sign::RouteStatus(route) if !(502..=504).contains(&route.status) => {
+            findings.add(&route.ingress, "`status` must be 502, 503 or 504");
+        }
+        Sign::RouteSilent(ingress) | Sign::RouteStatus(RouteStatus { ingress, .. }) => {
             let ingresses: Vec<&str> = contract.ingresses.iter().map(|ingress| ingress.name.as_str()).collect();
             findings.known("Ingress", ingress, &ingresses);
         }
