@@ -48,7 +48,7 @@ pub(super) fn expected(check: &Check) -> String {
     let after = |text: &str| format!("{text}{}", after.as_ref().map_or(String::new(), |when| format!(" {when}")));
     match check.id.name() {
         names::ACKNOWLEDGED_WRITES => format!("acknowledged writes to {of} are not lost"),
-        names::ALERT_FIRES => format!("the alert {of} reaches an Alertmanager when its targets are gone"),
+        names::ALERT_FIRES => format!("the alert {of} reaches an Alertmanager when its targets are unreachable"),
         names::ALERT_SILENT => format!("the alert {of} does not fire while the system is healthy"),
         names::ALERT_WAITS => format!("the alert {of} fires once its cause has lasted for the promised duration"),
         names::ALWAYS_A_POD => during(&format!("{of} always has a pod that is ready")),
