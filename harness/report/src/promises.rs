@@ -21,6 +21,10 @@ pub enum PromiseResult<'a> {
     HeldInPart {
         open: &'a CheckResult,
     },
+    /// All judged checks held, but these scenarios judge it too and have no result for it.
+    HeldWithout {
+        scenarios: BTreeSet<&'a str>,
+    },
     /// The settings are as promised, but the program that enforces them did not run.
     Configured {
         program: &'a str,
@@ -148,7 +152,10 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     match (absent.into_iter().min(), first(Outcome::NotJudged)) {
         (Some(Some(program)), _) => PromiseResult::Configured { program },
         (Some(None), Some(open)) => PromiseResult::HeldInPart { open },
-        (Some(None), None) => PromiseResult::Held,
+        (Some(None), None) => match missing_judges(run, id) {
+            scenarios if scenarios.is_empty() => PromiseResult::Held,
+            scenarios => PromiseResult::HeldWithout { scenarios },
+        },
         (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
         (None, None) if first(Outcome::Unconfirmed).is_some() => PromiseResult::NotJudged(NotJudged::Unconfirmed),
         (None, None) if !seen.is_empty() => {
@@ -156,6 +163,24 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         }
         (None, None) => PromiseResult::NotJudged(without_check(run, id)),
     }
+}
+
+/// The scenarios that judge a promise and apply to the deployment, but left no result that counts.
+fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
+    let has_judged = |outcome: &&ScenarioOutcome| match &outcome.verdict {
+        Verdict::Skipped { reason } => matches!(reason, SkipReason::NotApplicable { .. }),
+        Verdict::Passed(_) => true,
+        // It may have ended before it reached this promise.
+        _ => is_proven(outcome) && outcome.observations.checks.iter().any(|result| result.check.promise == id),
+    };
+    let done: BTreeSet<&str> = run.outcomes.iter().filter(has_judged).map(|it| unnumbered(&it.scenario)).collect();
+    let judges = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by).flatten();
+    judges.map(String::as_str).filter(|name| !done.contains(name)).collect()
+}
+
+/// The name of a scenario without the number of its repetition.
+fn unnumbered(name: &str) -> &str {
+    name.split('#').next().unwrap_or(name)
 }
 
 /// Whether a scenario's observations count: every fault is proven, and no error occurred.
@@ -174,8 +199,7 @@ fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     if judges.is_empty() {
         return NotJudged::NoEntry;
     }
-    // Repetitions end in their number.
-    let judges_it = |name: &str| judges.contains(name.split('#').next().unwrap_or(name));
+    let judges_it = |name: &str| judges.contains(unnumbered(name));
     let planned: BTreeSet<&str> = header.scenarios.iter().map(String::as_str).filter(|name| judges_it(name)).collect();
     if planned.is_empty() {
         return NotJudged::NotSelected { scenarios: judges.iter().map(String::as_str).collect() };

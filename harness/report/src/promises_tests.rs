@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped};
-use crate::text::promise::{headline, summary, why, word};
+use crate::text::promise::{by_result, headline, why, word};
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Finding, Observations};
@@ -85,6 +85,26 @@ fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
 }
 
 #[test]
+fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
+    let both = |it: &mut Promised| it.judged_by = Some(["a", "b"].map(str::to_owned).into());
+    let (held, nothing) = (observations(Outcome::Held), Observations::default);
+    let partly = ("partly judged", "what was judged held; no result from b");
+    for (of_b, expected) in [
+        (None, partly),
+        (Some(finished("b", lacking(Capability::StopNode), nothing())), partly),
+        (Some(finished("b", Verdict::error("lost"), nothing())), partly),
+        (Some(finished("b", Verdict::Failed, nothing())), partly),
+        (Some(finished("b", skipped(), nothing())), ("held", "")),
+        (Some(finished("b#2", held.judge(), held)), ("held", "")),
+    ] {
+        let run = run(&["a", "b"], both, with(Outcome::Held).into_iter().chain(of_b).collect());
+        let (word, why) = word_and_reason(&run);
+        assert_eq!((word, why.as_str()), expected);
+        assert_eq!(headline(&of(&run)).unwrap().ends_with(", 1 of them partly judged"), expected == partly);
+    }
+}
+
+#[test]
 fn a_promise_of_an_absent_program_is_configured_or_broken() {
     let absent = |it: &mut Promised| it.absent_program = Some("shop/web".into());
     let (held, folder) = (run(&["a"], absent, with(Outcome::Held)), std::path::Path::new("r"));
@@ -144,10 +164,9 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let records = std::iter::once(started).chain(with(Outcome::Held)).map(|event| Record::new(0, event));
     let run = RunModel::of(&records.collect::<Vec<Record>>());
     let promises = of(&run);
-    assert_eq!(
-        summary(&promises).as_deref(),
-        Some("1 of 3 promises of this overlay judged; without an entry: logs, tokens")
-    );
+    assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
+    let held = format!("held: {}", promises[0].promised.id);
+    assert_eq!(by_result(&promises), [held.as_str(), "not judged, without an entry: logs, tokens"]);
     let sections: Vec<(&str, usize)> = by_section(&promises).iter().map(|(name, of)| (*name, of.len())).collect();
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
     let folder = std::path::Path::new("r");

@@ -59,9 +59,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     if !counts.is_empty() {
         let _ = writeln!(text, "\n{}", counts.join(", "));
     }
-    if let Some(judged) = text::promise::summary(&run.judged_promises()) {
-        let _ = writeln!(text, "{}", fitting(&judged, 0));
-    }
+    text.push_str(&promises_by_result(run));
     if run.interrupted {
         text.push_str("interrupted\n");
     }
@@ -84,6 +82,14 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
     let _ = writeln!(text, "{seed}report: {}", folder.display());
     text
+}
+
+/// How many promises were judged, and the result of each.
+fn promises_by_result(run: &RunModel) -> String {
+    let promises = run.judged_promises();
+    let groups = text::promise::by_result(&promises);
+    let groups = groups.iter().flat_map(|group| wrapped_to(&format!("  {group}"), 0, usize::MAX));
+    text::promise::headline(&promises).into_iter().chain(groups).map(|line| line + "\n").collect()
 }
 
 /// Renders every promise with its result and reason, by document section, for verbose output.
@@ -166,13 +172,17 @@ fn fitting(text: &str, indentation: usize) -> String {
 
 /// Wraps a text at this indentation, with a hanging indent. Text beyond the line limit is truncated.
 fn wrapped(text: &str, indentation: usize) -> Vec<String> {
+    wrapped_to(text, indentation, OF_ONE_REASON)
+}
+
+fn wrapped_to(text: &str, indentation: usize, most_lines: usize) -> Vec<String> {
     let text = printable(text);
     let own = text.len() - text.trim_start().len();
     let (mut rest, mut inside, mut lines) = (text.trim_start(), own, Vec::new());
     loop {
         let room = WIDTH - indentation - inside - 1;
         let more = rest.char_indices().nth(room).map(|(at, _)| rest[..at].rfind(' ').map_or(at, |space| space + 1));
-        let Some(end) = more.filter(|_| lines.len() + 1 < OF_ONE_REASON) else {
+        let Some(end) = more.filter(|_| lines.len() + 1 < most_lines) else {
             lines.push(" ".repeat(inside) + &shortened(rest, room));
             return lines;
         };

@@ -11,11 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Label of a promise whose settings are as promised, but whose enforcing program did not run.
 pub const CONFIGURED: &str = "configured, not proven";
 
+const PARTLY: &str = "partly judged";
+
 /// The label of a promise's result.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
     match result {
         PromiseResult::Held => "held",
-        PromiseResult::HeldInPart { .. } => "partly judged",
+        PromiseResult::HeldInPart { .. } | PromiseResult::HeldWithout { .. } => PARTLY,
         PromiseResult::Configured { .. } => CONFIGURED,
         PromiseResult::Broken { .. } => "broken",
         PromiseResult::Accepted { .. } => "broken, accepted",
@@ -38,6 +40,9 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Held => None,
         PromiseResult::HeldInPart { open } => Some(format!("what was judged held; open: {}", detail(open))),
+        PromiseResult::HeldWithout { scenarios } => {
+            Some(format!("what was judged held; no result from {}", names(scenarios)))
+        }
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Accepted { failure, reason } => Some(format!("{reason}; seen: {}", detail(failure))),
@@ -73,23 +78,27 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
-    let configured = promises.iter().filter(|it| matches!(it.result, PromiseResult::Configured { .. })).count();
-    let configured = if configured == 0 { String::new() } else { format!(", {configured} of them {CONFIGURED}") };
-    (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{configured}"))
+    let of_them = |label: &str| match promises.iter().filter(|it| word(&it.result) == label).count() {
+        0 => String::new(),
+        count => format!(", {count} of them {label}"),
+    };
+    let caveats = of_them(PARTLY) + &of_them(CONFIGURED);
+    (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{caveats}"))
 }
 
-/// The [`headline`] plus the unjudged promises grouped by reason, smallest group first, as one line for logs.
-pub fn summary(promises: &[JudgedPromise<'_>]) -> Option<String> {
-    let mut reasons: BTreeMap<&'static str, Vec<&str>> = BTreeMap::new();
+/// The ids of all promises, with one line for each result, smallest group first.
+pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
+    let mut groups: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for promise in promises {
-        if let PromiseResult::NotJudged(reason) = &promise.result {
-            reasons.entry(short(reason)).or_default().push(&promise.promised.id);
-        }
+        let label = match &promise.result {
+            PromiseResult::NotJudged(reason) => format!("not judged, {}", short(reason)),
+            result => word(result).to_owned(),
+        };
+        groups.entry(label).or_default().push(&promise.promised.id);
     }
-    let mut reasons: Vec<(&str, Vec<&str>)> = reasons.into_iter().collect();
-    reasons.sort_by_key(|(_, ids)| ids.len());
-    let reasons = reasons.into_iter().map(|(why, ids)| format!("{why}: {}", ids.join(", ")));
-    Some(std::iter::once(headline(promises)?).chain(reasons).collect::<Vec<String>>().join("; "))
+    let mut groups: Vec<(String, Vec<&str>)> = groups.into_iter().collect();
+    groups.sort_by_key(|(_, ids)| ids.len());
+    groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).collect()
 }
 
 /// A short form of the reason, by which promises are grouped.
