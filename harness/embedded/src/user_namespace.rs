@@ -96,11 +96,22 @@ fn give_cgroups(paths: &Paths) -> Result<()> {
             fs::create_dir_all(&own).doing(|| format!("create {}", own.display()))?;
             fs::write(own.join("cgroup.procs"), "0").doing(|| format!("join {}", own.display()))?;
         }
+        set_cpu_weight(&all);
         for group in [&all, &cluster] {
             give_cgroup(group).doing(|| format!("give {} to the cluster", group.display()))?;
         }
     }
     Ok(())
+}
+
+/// Gives the group of all pods the default weight once for each CPU, as the kubelet does for `kubepods`. With the default
+/// alone, one busy process outside of it gets as much CPU time as all pods together.
+fn set_cpu_weight(group: &Path) {
+    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
+    for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
+        // A hierarchy has at most one of the two, and pods run without either.
+        let _ = fs::write(group.join(file), (default * cpus).min(maximum).to_string());
+    }
 }
 
 /// Delegates a control group as cgroups(7) has it: the files for its own limits stay with root.
