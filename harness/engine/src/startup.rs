@@ -178,7 +178,7 @@ impl Start<'_> {
             let result = result(self.scenario, deployment, problem, outcome, log, late);
             results.push(match busy {
                 Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-                None => result,
+                None => processors.unless_start_overloaded(result),
             });
         }
         NotUp::Broken(results)

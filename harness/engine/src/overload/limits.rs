@@ -2,16 +2,34 @@
 //! Pure.
 
 use super::pressure::{Pressure, Readings};
-use gauntlet_core::finding::Allowed;
+use gauntlet_core::finding::{Allowed, StartupCause};
 use gauntlet_core::{CheckResult, Finding, Outcome};
 
 /// A limit exceeded by more than this factor counts as broken on any machine.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
+/// A start that fails sooner has failed on any machine: programs and probes wait about this long for dependencies, and
+/// every machine is busy while all pods start.
+const SLOW_START_US: u64 = 60_000_000;
+
 /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
 /// failed or a wait timed out under extreme CPU pressure.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
-    let Some(pressure) = excuse(&result, readings, now_us) else { return result };
+    let pressure = excuse(&result, readings, now_us);
+    excused(result, pressure)
+}
+
+/// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
+/// pressure. Its clustered dependencies may never have formed, which its own probes do not show as timeouts.
+pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
+    let may_be_late = matches!(&result.finding, Finding::NotStarted { cause, .. }
+        if matches!(**cause, StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
+    let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
+    excused(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
+}
+
+fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
+    let Some(pressure) = pressure else { return result };
     let finding = Finding::Overloaded {
         seen: Box::new(result.finding),
         // The value is small and not negative.
@@ -69,6 +87,25 @@ mod tests {
     use super::super::tests::readings;
     use super::*;
     use gauntlet_core::Check;
+
+    #[test]
+    fn only_a_long_start_under_extreme_pressure_is_unknown() {
+        let crashes = || StartupCause::CrashLoop { restarts: 3, exit_code: Some(1) };
+        for (cause, seconds, runnable, expected) in [
+            (crashes(), 60, 100, Outcome::Unknown),
+            (StartupCause::NotReady { after_us: 0, message: String::new() }, 60, 100, Outcome::Unknown),
+            (crashes(), 60, 20, Outcome::Broken),
+            (crashes(), 30, 100, Outcome::Broken),
+            (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Broken),
+        ] {
+            let (pod, container, cause) = (None, None, Box::new(cause));
+            let finding =
+                Finding::NotStarted { pod, container, cause, log: vec![], may_be_too_early: false, delays: vec![] };
+            let result = Check::new("a.b", "workload-starts", "p").broken(finding);
+            let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
+            assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);
+        }
+    }
 
     #[test]
     fn only_a_limit_that_was_exceeded_by_little_on_an_overloaded_machine_is_unknown() {

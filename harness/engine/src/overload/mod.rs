@@ -47,6 +47,12 @@ impl Processors {
         limits::unless_overloaded(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
     }
 
+    /// Changes the outcome to unknown if the overload since sampling began explains that a workload did not start.
+    pub fn unless_start_overloaded(&self, result: CheckResult) -> CheckResult {
+        let readings = self.readings.lock().unwrap_or_else(PoisonError::into_inner);
+        limits::unless_start_overloaded(result, &readings, self.begun.as_microsecond().unsigned_abs(), now_us())
+    }
+
     /// A finding that attributes these pods' unreadiness or restarts since `since` to CPU overload. `None` if anything
     /// other than timeouts is wrong, or the machine was not that busy.
     pub async fn why_late(
