@@ -1,11 +1,14 @@
 //! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix
 //! and as JUnit.
 
+use crate::table::fitting;
 use crate::text::words::plural;
 use gauntlet_core::ExitCode;
+use gauntlet_core::duration::HumanDuration;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::path::Path;
 use std::time::Duration;
 
 /// The result of a scenario on a mutant or on the healthy deployment.
@@ -57,12 +60,24 @@ pub struct Audited {
     pub why: String,
     /// Duration of the run that included the scenario.
     pub took: Duration,
+    /// The id of that run, which names its report folder. `None` if it did not start.
+    pub run: Option<String>,
 }
 
 impl Audited {
     /// `SCENARIO/MUTANT`, or the scenario alone.
     pub fn name(&self) -> String {
         self.mutant.as_ref().map_or_else(|| self.scenario.clone(), |mutant| format!("{}/{mutant}", self.scenario))
+    }
+
+    /// One line for logs. Unless the result is the expected one, a second line names the run's folder in `reports`.
+    pub fn log_entry(&self, reports: &Path) -> String {
+        let took = HumanDuration(Duration::from_secs(self.took.as_secs()));
+        let line = fitting(format!("{:11} {}  {took}  {}", self.grade.word(), self.name(), self.why).trim_end(), 0);
+        match self.run.as_ref().filter(|_| self.grade.exit() != ExitCode::Passed) {
+            Some(run) => format!("{line}\n{:11} report: {}", "", reports.join(run).display()),
+            None => line,
+        }
     }
 }
 
@@ -149,7 +164,19 @@ mod tests {
 
     fn audited(scenario: &str, mutant: Option<&str>, grade: Grade) -> Audited {
         let (scenario, mutant) = (scenario.to_owned(), mutant.map(str::to_owned));
-        Audited { scenario, mutant, grade, why: String::new(), took: Duration::ZERO }
+        Audited { scenario, mutant, grade, why: String::new(), took: Duration::ZERO, run: None }
+    }
+
+    #[test]
+    fn the_log_has_one_short_line_and_names_the_report_of_an_unexpected_result() {
+        for (grade, further) in [(Grade::Killed, &[][..]), (Grade::Unclear, &["            report: reports/run-1"])] {
+            let (why, run) = ("a long reason\n".repeat(50), Some("run-1".to_owned()));
+            let entry =
+                Audited { why, run, ..audited("pod.kill", Some("lock"), grade) }.log_entry(Path::new("reports"));
+            let lines: Vec<&str> = entry.lines().collect();
+            assert!(lines[0].contains("pod.kill/lock") && lines[0].chars().count() <= crate::table::WIDTH, "{entry}");
+            assert_eq!(&lines[1..], further);
+        }
     }
 
     #[test]

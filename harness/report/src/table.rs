@@ -166,7 +166,7 @@ fn lines(text: &str) -> Vec<String> {
 }
 
 /// Truncates a text to one line at this indentation.
-fn fitting(text: &str, indentation: usize) -> String {
+pub(crate) fn fitting(text: &str, indentation: usize) -> String {
     shortened(&printable(text).replace('\n', " "), WIDTH - indentation - 1)
 }
 

@@ -16,7 +16,6 @@ use crate::console::say;
 use crate::interrupt;
 use attempt::events_of;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
@@ -28,7 +27,7 @@ use gauntlet_report::audit::{Audited, exit_code, junit, matrix};
 use gauntlet_systems as systems;
 use scenarios::registry;
 use scenarios::replacement::overlay_before;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio::process::Command;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -112,14 +111,9 @@ async fn results(
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
         let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
-        audited.iter().for_each(|one| say(line(one)));
+        audited.iter().for_each(|one| say(one.log_entry(&arguments.report)));
         all.extend(audited);
     }
-}
-
-fn line(one: &Audited) -> String {
-    let took = HumanDuration(Duration::from_secs(one.took.as_secs()));
-    format!("{:11} {}  {took}  {}", one.grade.word(), one.name(), one.why).trim_end().to_owned()
 }
 
 fn command(arguments: &AuditArgs, contract: &Contract, one: &Try) -> Result<Command, Error> {

@@ -47,7 +47,8 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
             Target::Healthy => None,
             Target::Mutant { mutant, .. } => Some(mutant.name.clone()),
         };
-        Audited { scenario: scenario.clone(), mutant, grade, why, took }
+        let run = run.header.as_ref().map(|header| header.run.to_string());
+        Audited { scenario: scenario.clone(), mutant, grade, why, took, run }
     };
     one.scenarios.iter().map(graded).collect()
 }
