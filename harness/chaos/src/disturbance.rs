@@ -168,6 +168,14 @@ impl Disturbance {
             }
         }
     }
+
+    /// Heals a fault whose scenario has ended, possibly in the middle of injecting or healing it.
+    pub(crate) async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        if let Self::CutFile { claim, .. } = self {
+            claim.remove_abandoned_pods(cluster.access()).await?;
+        }
+        self.heal(cluster).await
+    }
 }
 
 async fn remove_policy(cluster: &dyn Cluster, namespace: &str, policy: &str) -> Result<(), Error> {

@@ -123,7 +123,7 @@ pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
 pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Cluster) -> Vec<Error> {
     let mut errors = Vec::new();
     for open in listed.iter().filter(|open| open.cluster == cluster.id()) {
-        let healed = match open.disturbance.heal(cluster).await {
+        let healed = match open.disturbance.heal_abandoned(cluster).await {
             Ok(()) => journal.healed(open.id),
             Err(error) => Err(error.doing(format!("cannot heal `{}`", open.disturbance))),
         };

@@ -1,7 +1,7 @@
 //! Accesses files on a PersistentVolumeClaim through a short-lived harness pod. The pod is deleted after one command,
 //! since most claims can be mounted on only one node at a time and the system needs the claim next.
 
-use crate::access::{Access, error_message};
+use crate::access::{Access, RUN_LABEL, error_message};
 use crate::exec::{self, ContainerRef};
 use crate::own_pods::{self, Namespaces};
 use crate::progress::Logged;
@@ -10,7 +10,7 @@ use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams};
+use kube::api::{Api, DeleteParams, ListParams};
 use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,9 @@ use std::time::Duration;
 
 /// Where the harness pod mounts the claim.
 pub const MOUNT: &str = "/backup";
+
+/// The value of the agent label on these pods.
+const ROLE: &str = "claim-access";
 
 /// The read-only subcommands of `agent dataset`.
 const READ_ONLY: [&str; 2] = ["files", "digest"];
@@ -58,6 +61,20 @@ impl Claim {
         output.map_err(|error| error.doing(doing()))
     }
 
+    /// Deletes the pods that interrupted commands of the run left in the namespace. They keep a `ReadWriteOnce` volume
+    /// attached to their node. No command may be in progress.
+    ///
+    /// # Errors
+    /// An API request failed, or a pod does not terminate.
+    pub async fn remove_abandoned_pods(&self, access: &Access) -> Result<(), Error> {
+        let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
+        let own = ListParams::default().labels(&format!("{}={ROLE},{RUN_LABEL}={}", agent_pod::AGENT_LABEL, self.run));
+        for pod in api.list(&own).await.with_context(|| format!("cannot list the pods of {}", self.namespace))? {
+            self.remove(access, &pod.name_any()).await?;
+        }
+        Ok(())
+    }
+
     async fn exec_dataset(&self, access: &Access, name: &str, arguments: &[&str]) -> Result<String, Error> {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
         let runs = await_condition(api.clone(), name, |pod: Option<&Pod>| pod.is_some_and(ready::is_ready));
@@ -88,9 +105,12 @@ impl Claim {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
         let doing = || format!("cannot remove {name}");
         let Some(pod) = api.get_opt(name).await.with_context(doing)? else { return Ok(()) };
-        api.delete(name, &DeleteParams::default())
-            .await
-            .map_err(|error| Error::harness(format!("{}: {}", doing(), error_message(&error))))?;
+        match api.delete(name, &DeleteParams::default()).await {
+            Ok(_) => {}
+            // It was terminating already.
+            Err(kube::Error::Api(status)) if status.code == 404 => return Ok(()),
+            Err(error) => return Err(Error::harness(format!("{}: {}", doing(), error_message(&error)))),
+        }
         let uid = pod.uid().unwrap_or_default();
         match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
             Ok(gone) => gone.map(drop).with_context(doing),
@@ -109,7 +129,7 @@ impl Claim {
         container["volumeMounts"] = json!([{"name": "claim", "mountPath": MOUNT}]);
         json!({
             "apiVersion": "v1", "kind": "Pod",
-            "metadata": {"name": name, "namespace": self.namespace, "labels": {agent_pod::AGENT_LABEL: "claim-access"}},
+            "metadata": {"name": name, "namespace": self.namespace, "labels": {agent_pod::AGENT_LABEL: ROLE}},
             "spec": {
                 "automountServiceAccountToken": false,
                 "terminationGracePeriodSeconds": 1,

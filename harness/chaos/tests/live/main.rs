@@ -2,6 +2,7 @@
 //!
 //! Not an ordinary test harness, because the cluster's server is this program started again.
 
+mod cut_file;
 mod kind;
 mod node_agents;
 mod outage;
@@ -39,6 +40,9 @@ fn main() -> std::process::ExitCode {
         trial("api_servers_are_stopped_and_healed_with_proof", async |it| outage::of_the_api_server(&it).await),
         trial("traffic_is_cut_degraded_and_healed_with_proof", async |it| traffic::all(&it).await),
         trial("agents_inject_faults_that_the_api_cannot", async |it| node_agents::all(&it).await),
+        trial("files_are_repaired_although_an_abandoned_pod_holds_their_volume", async |it| {
+            cut_file::abandoned(&it).await
+        }),
     ];
     libtest_mimic::run(&arguments, trials).exit_code()
 }

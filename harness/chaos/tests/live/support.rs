@@ -21,7 +21,7 @@ use std::time::Duration;
 pub type Outcome = Result<(), Failed>;
 
 /// Timeout for operations that are quick on an idle machine.
-const DEADLINE: Duration = Duration::from_secs(60);
+pub const DEADLINE: Duration = Duration::from_secs(60);
 
 pub async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(FaultContext) -> Outcome) -> Outcome {
     let folder = tempfile::tempdir()?;
