@@ -11,7 +11,7 @@ use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, names as checks};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names as checks};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::batch::v1::CronJob;
 use serde::Deserialize;
@@ -102,7 +102,7 @@ impl<'a> Target<'a> {
 pub fn compare(check: &Check, backup: &Backup, cron_job: &CronJob) -> Vec<CheckResult> {
     let spec = json!(cron_job.spec);
     let compare = |name, expected: Value, found: Value| {
-        let (check, is_kept) = (check.named(name), expected == found);
+        let (check, is_kept) = (check.named(name).when(Situation::NoFault), expected == found);
         let finding = Finding::Value { expected: expected.to_string(), found: found.to_string() };
         if is_kept { check.held(finding) } else { check.broken(finding) }
     };
@@ -252,7 +252,10 @@ mod tests {
             spec.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
             let cron_job: CronJob = serde_json::from_value(json!({"metadata": {}, "spec": spec})).unwrap();
             let check = Check::new("s", "cron-job", "p");
-            compare(&check, backup, &cron_job).iter().filter(|result| result.is_broken()).count()
+            let results = compare(&check, backup, &cron_job);
+            // Otherwise a wrong schedule would count only once the loss of data is proven.
+            assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));
+            results.iter().filter(|result| result.is_broken()).count()
         };
         assert_eq!(broken(json!({})), 0);
         for change in [
