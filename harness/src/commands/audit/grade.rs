@@ -12,20 +12,23 @@ use std::time::Duration;
 /// Whether the last event decides the attempt, so that its run can be terminated: the expected check is broken, and
 /// either it involves no fault or every injected fault is proven to have taken effect.
 pub fn is_decided(one: &Try, records: &[Record]) -> bool {
-    let Some(Event::Checked { result, .. }) = records.last().map(|record| &record.event) else { return false };
+    let last = records.last().map(|record| &record.event);
     // Without a cluster there is nothing to wait for.
-    if one.effort == Effort::Manifests || !result.is_broken() || !one.target.expects(&result.check) {
+    if one.effort == Effort::Manifests || !matches!(last, Some(Event::Checked { .. } | Event::FaultProven { .. })) {
         return false;
     }
-    let (mut injected, mut proven) = (0, 0);
+    let (mut injected, mut proven, mut broken) = (0, 0, Vec::new());
     for record in records {
         match &record.event {
             Event::FaultInjecting { .. } => injected += 1,
             Event::FaultProven { proof, .. } if proof.is_shown() => proven += 1,
+            Event::Checked { result, .. } if result.is_broken() && one.target.expects(&result.check) => {
+                broken.push(result)
+            }
             _ => {}
         }
     }
-    is_without_fault(result) || (injected > 0 && injected == proven)
+    broken.into_iter().any(|result| is_without_fault(result) || (injected > 0 && injected == proven))
 }
 
 fn is_without_fault(result: &CheckResult) -> bool {
@@ -77,11 +80,12 @@ fn of_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ende
 }
 
 /// Whether the result involves no fault or is proven to be due to the fault. This is what a verdict requires, except
-/// for the proof of healing, which a terminated run cannot have.
+/// for the proof of healing, which a terminated run cannot have. [`is_decided`] has seen the proof of every fault up to
+/// the decision; the termination may have cut off that of a later one.
 fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
     let faults = &observations.faults;
     is_without_fault(result)
-        || (!faults.is_empty() && faults.iter().all(|fault| fault.effect.is_shown() && fault.control.is_clean()))
+        || (faults.iter().any(|fault| fault.effect.is_shown()) && faults.iter().all(|fault| fault.control.is_clean()))
 }
 
 fn broken(outcome: &ScenarioOutcome) -> impl Iterator<Item = &CheckResult> {
@@ -183,7 +187,8 @@ mod tests {
             (vec![injecting.clone(), proven(shown.clone()), checked(check.clone())], true),
             (vec![injecting.clone(), proven(shown.clone()), checked(other)], false),
             (vec![injecting.clone(), proven(missing), checked(check.clone())], false),
-            (vec![injecting.clone(), checked(check.clone()), proven(shown)], false),
+            (vec![checked(check.clone()), injecting.clone(), proven(shown.clone())], true),
+            (vec![checked(check.clone()), injecting.clone(), injecting.clone(), proven(shown)], false),
             (vec![checked(check.clone())], false),
             (vec![checked(check.when(Situation::NoFault))], true),
         ] {
