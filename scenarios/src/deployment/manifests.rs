@@ -50,7 +50,8 @@ impl Scenario for Manifests {
                 let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
                 found.entry(object).or_default().push(mistake.problem.kind.clone());
             }
-            let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, expected.id).when(Situation::NoFault);
+            let promise = deployment.contract.promise_of(expected.id);
+            let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
             match found.is_empty() {
                 // Only a cluster can show that workloads start and nodes can be drained.
                 true => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
