@@ -34,12 +34,13 @@ pub struct SilentRoute {
 }
 
 /// The status with which ingress-nginx responds on a silent route. It connects to endpoints and not to the Service's
-/// address, so it attempts no connection if none is ready.
-pub fn error_status(ready_endpoints: usize, outcome: &str) -> u16 {
+/// address, so it attempts no connection if none is ready. `None` if the probe did not reach the backend.
+pub fn error_status(ready_endpoints: usize, outcome: &str) -> Option<u16> {
     match (ready_endpoints, outcome) {
-        (0, _) => 503,
-        (_, "timeout") => 504,
-        _ => 502,
+        (0, _) => Some(503),
+        (_, "refused") => Some(502),
+        (_, "timeout") => Some(504),
+        _ => None,
     }
 }
 
@@ -206,8 +207,9 @@ mod tests {
         for (ready, outcome, status) in
             [(0, "refused", 503), (0, "timeout", 503), (2, "refused", 502), (2, "timeout", 504)]
         {
-            assert_eq!(error_status(ready, outcome), status, "{ready} {outcome}");
+            assert_eq!(error_status(ready, outcome), Some(status), "{ready} {outcome}");
         }
+        assert_eq!(error_status(2, "unresolved"), None);
     }
 
     #[test]

@@ -80,9 +80,9 @@ impl<'a> Look<'a> {
                 None => 0,
             };
             let status = error_status(ready, &outcome);
-            let cause = format!("{}: {outcome}, {ready} ready endpoints", route.url());
-            let state = format!("{cause}, for which ingress-nginx responds with {status}");
-            seen = Seen { shows: expected.is_none_or(|expected| expected == status), state };
+            let response = status.map(|status| format!(", for which ingress-nginx responds with {status}"));
+            let state = format!("{}: {outcome}, {ready} ready endpoints{}", route.url(), response.unwrap_or_default());
+            seen = Seen { shows: expected.is_none() || expected == status, state };
             if seen.shows {
                 break;
             }
