@@ -167,6 +167,8 @@ fn every_promise_is_in_every_report_with_its_reason() {
     assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
     let held = format!("held: {}", promises[0].promised.id);
     assert_eq!(by_result(&promises), [held.as_str(), "not judged, without an entry: logs, tokens"]);
+    let many = [vec![promises[0].clone(); 11], vec![promises[1].clone()]].concat();
+    assert_eq!(by_result(&many), ["not judged, without an entry: logs", "held: the other 11"]);
     let sections: Vec<(&str, usize)> = by_section(&promises).iter().map(|(name, of)| (*name, of.len())).collect();
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
     let folder = std::path::Path::new("r");

@@ -308,8 +308,12 @@ fn pods_want_no_more_than_quotas_and_limit_ranges_allow() {
         let shop = SHOP.replacen("resources: {requests: {cpu: 100m}}", limited, 1);
         found(&format!("{shop}---\n{{kind: {kind}, metadata: {{name: q, namespace: shop}}, spec: {spec}}}\n"))
     };
-    let allowed = "{hard: {pods: 2, requests.cpu: 200m, limits.memory: 2Gi, persistentvolumeclaims: 0}}";
+    let allowed = "{hard: {pods: 3, requests.cpu: 300m, limits.memory: 3Gi, persistentvolumeclaims: 0}}";
     assert_eq!(with("ResourceQuota", allowed), [""; 0]);
+    assert_eq!(
+        with("ResourceQuota", "{hard: {pods: 2}}"),
+        ["kubernetes.rolling-restart ResourceQuota: it limits pods to 2, but a rolling update of web needs 3"]
+    );
     assert_eq!(with("LimitRange", "{limits: [{type: Container, max: {memory: 1Gi}}]}"), [""; 0]);
     for (kind, spec, expected) in [
         ("ResourceQuota", "{hard: {pods: '1'}}", "it limits pods to 1, but its pods need 2"),

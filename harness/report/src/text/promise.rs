@@ -86,8 +86,10 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{caveats}"))
 }
 
-/// The ids of all promises, with one line for each result, smallest group first.
+/// The ids of all promises, with one line for each result, smallest group first. The last group is only counted if it is long.
 pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
+    /// About as many ids as fit on a line.
+    const LISTED: usize = 10;
     let mut groups: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for promise in promises {
         let label = match &promise.result {
@@ -98,7 +100,10 @@ pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     }
     let mut groups: Vec<(String, Vec<&str>)> = groups.into_iter().collect();
     groups.sort_by_key(|(_, ids)| ids.len());
-    groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).collect()
+    let rest = groups.pop_if(|(_, ids)| ids.len() > LISTED);
+    let which = if groups.is_empty() { "all" } else { "the other" };
+    let rest = rest.map(|(label, ids)| format!("{label}: {which} {}", ids.len()));
+    groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).chain(rest).collect()
 }
 
 /// A short form of the reason, by which promises are grouped.
