@@ -2,7 +2,7 @@
 
 use super::tries::{Effort, Target, Try};
 use gauntlet_core::event::{Event, Record};
-use gauntlet_core::{CheckResult, Observations, Situation, Verdict};
+use gauntlet_core::{CheckResult, Observations, Outcome, Situation, Verdict};
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, Grade};
 use gauntlet_report::model::ScenarioOutcome;
@@ -66,9 +66,13 @@ fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
 
 fn of_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
     let expected = || broken(outcome).filter(move |result| target.expects(&result.check));
+    let is_undecided = |result: &CheckResult| result.outcome == Outcome::Unknown && target.expects(&result.check);
     let by_expected = || (Grade::Killed, format!("by {}", names(expected())));
     match outcome.verdict {
         Verdict::Failed if expected().next().is_some() => by_expected(),
+        Verdict::Failed if outcome.observations.checks.iter().any(is_undecided) => {
+            (Grade::Unclear, format!("`{}` is unknown; failed by {}", target.expected(), names(broken(outcome))))
+        }
         Verdict::Failed => {
             (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(broken(outcome)), target.expected()))
         }
@@ -107,7 +111,7 @@ mod tests {
     use super::*;
     use gauntlet_core::event::Stage;
     use gauntlet_core::verdict::{FaultId, FaultRecord};
-    use gauntlet_core::{Check, Control, Finding, Outcome, Proof, Verdict};
+    use gauntlet_core::{Check, Control, Finding, Proof, Verdict};
 
     fn one(target: Target) -> Try {
         Try { effort: Effort::Faults, overlay: "production".to_owned(), scenarios: vec!["a.b".to_owned()], target }
@@ -152,6 +156,17 @@ mod tests {
         let (message, hints) = ("no overlay".to_owned(), vec!["name one".to_owned()]);
         let run = RunModel::of(&[Record::new(0, Event::Error { stage: Stage::Start, message, hints })]);
         assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::Unclear, "error: no overlay".to_owned()));
+    }
+
+    #[test]
+    fn a_mutant_is_unclear_if_its_check_is_unknown_although_another_broke() {
+        let checks = vec![
+            Check::new("a.b", "takeover", "p").unknown(Finding::AsExpected),
+            Check::new("a.b", "rejoin", "q").broken(Finding::AsExpected),
+        ];
+        let run = finished(Verdict::Failed, Observations { checks, ..Observations::default() });
+        let expected = (Grade::Unclear, "`p` is unknown; failed by rejoin".to_owned());
+        assert_eq!(result_of(&one(of_promise(Some("p"))), &run, false), expected);
     }
 
     #[test]
