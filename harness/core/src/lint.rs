@@ -333,13 +333,9 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     /// A Deployment behind a Service that may stop all of its pods at once when it is updated.
     fn strategy(&self, workload: &Workload<'a>) -> Option<(Expectation, Problem)> {
-        let strategy = &workload.manifest.object["spec"]["strategy"];
-        let most = &strategy["rollingUpdate"]["maxUnavailable"];
-        let stops_all = strategy["type"] == "Recreate"
-            || *most == "100%"
-            || most.as_u64().is_some_and(|most| most >= workload.replicas());
+        let stops_all = workload.rollout_limits(workload.replicas())?.unavailable == workload.replicas();
         let is_served = || self.manifests.services(workload).next().is_some();
-        (workload.kind == "Deployment" && workload.replicas() > 1 && stops_all && is_served())
+        (workload.replicas() > 1 && stops_all && is_served())
             .then(|| (SERVES, Problem::new("", MistakeKind::UpdateStopsAll)))
     }
 

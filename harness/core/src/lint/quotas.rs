@@ -132,15 +132,10 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether a rolling update must create a pod before it may stop one. Kubernetes rounds `maxUnavailable` down, 25% by
-/// default, and raises it to 1 if `maxSurge` is zero too.
+/// Whether a rolling update must create a pod before it may stop one.
 fn needs_surge(workload: &Workload<'_>) -> bool {
-    let (strategy, replicas) = (&workload.manifest.object["spec"]["strategy"], workload.initial_replicas());
-    let [unavailable, surge] = ["maxUnavailable", "maxSurge"].map(|field| &strategy["rollingUpdate"][field]);
-    let percent = unavailable.as_str().unwrap_or("25%").trim_end_matches('%').parse::<u64>().ok();
-    let unavailable = unavailable.as_u64().or(percent.map(|percent| replicas.saturating_mul(percent) / 100));
-    let is_rolling = workload.kind == "Deployment" && strategy["type"] != "Recreate" && replicas > 0;
-    is_rolling && unavailable == Some(0) && *surge != 0 && *surge != "0%"
+    let replicas = workload.initial_replicas();
+    replicas > 0 && workload.rollout_limits(replicas).is_some_and(|limits| limits.unavailable == 0)
 }
 
 /// Whether a Job or CronJob starts by itself while the long-running pods exist.

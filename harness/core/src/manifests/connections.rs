@@ -45,16 +45,9 @@ fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -
 fn pods_at_most(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u32 {
     let scaler = manifests.of_kind("HorizontalPodAutoscaler").find(|scaler| workload.is_scaled_by(scaler));
     let replicas = scaler.and_then(|scaler| scaler.object["spec"]["maxReplicas"].as_u64());
-    let replicas = u32::try_from(replicas.unwrap_or_else(|| workload.stated_replicas())).unwrap_or(u32::MAX);
-    let strategy = &workload.manifest.object["spec"]["strategy"];
-    if workload.kind != "Deployment" || strategy["type"] == "Recreate" {
-        return replicas;
-    }
-    let surge = &strategy["rollingUpdate"]["maxSurge"];
-    // The default is 25%, and fractions are rounded up.
-    let percent = surge.as_str().unwrap_or("25%").trim_end_matches('%').parse::<u32>().unwrap_or(25);
-    let more = surge.as_u64().and_then(|more| u32::try_from(more).ok());
-    replicas.saturating_add(more.unwrap_or_else(|| replicas.saturating_mul(percent).div_ceil(100)))
+    let replicas = replicas.unwrap_or_else(|| workload.stated_replicas());
+    let surge = workload.rollout_limits(replicas).map_or(0, |limits| limits.surge);
+    u32::try_from(replicas.saturating_add(surge)).unwrap_or(u32::MAX)
 }
 
 /// A variable that a container sets itself, or has from a ConfigMap.

@@ -9,6 +9,7 @@ pub mod endpoint;
 pub mod namespace;
 pub mod placement;
 pub mod rights;
+pub mod rollout;
 pub mod room;
 pub mod undeclared;
 pub mod workload;
