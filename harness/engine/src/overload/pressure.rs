@@ -81,7 +81,7 @@ impl Pressure {
 
     /// Whether CPU contention alone can explain a probe exceeding `timeout`.
     pub fn explains_timeout(&self, timeout: Duration) -> bool {
-        ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()
+        self.explains_any_delay() || ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()
     }
 }
 
@@ -143,6 +143,7 @@ mod tests {
             ("many tasks at single moments only", 40.0, 0.0, 40.0, 1, false),
             ("several clusters", 100.0, 0.0, 16.0, 1, true),
             ("several clusters, and a probe that waits longer", 100.0, 0.0, 16.0, 5, false),
+            ("extreme pressure, which explains any other timeout too", 100.0, 0.0, 40.0, 5, true),
             ("some clusters, and a host that takes half", 98.0, 50.0, 6.0, 1, true),
             ("a host that takes nearly everything", 10.0, 90.0, 1.0, 1, true),
         ] {
