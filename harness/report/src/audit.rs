@@ -23,6 +23,8 @@ pub enum Grade {
     Passed,
     /// The healthy deployment failed.
     FalseAlarm,
+    /// The scenario was skipped on the healthy deployment. A skipped mutant is unclear.
+    Skipped,
     /// The run was inconclusive.
     Unclear,
 }
@@ -36,13 +38,14 @@ impl Grade {
             Self::Survived => "survived",
             Self::Passed => "passed",
             Self::FalseAlarm => "false alarm",
+            Self::Skipped => "skipped",
             Self::Unclear => "unclear",
         }
     }
 
     fn exit(self) -> ExitCode {
         match self {
-            Self::Killed | Self::Passed => ExitCode::Passed,
+            Self::Killed | Self::Passed | Self::Skipped => ExitCode::Passed,
             Self::Survived | Self::FalseAlarm => ExitCode::Failed,
             Self::KilledByAnother | Self::Unclear => ExitCode::Inconclusive,
         }
@@ -107,7 +110,7 @@ pub fn matrix(all: &[Audited]) -> String {
         };
         let [killed, by_another, survived, unclear] =
             [Grade::Killed, Grade::KilledByAnother, Grade::Survived, Grade::Unclear].map(|grade| count(grade, true));
-        let runs = of_it.iter().filter(|one| one.mutant.is_none()).count();
+        let runs = of_it.iter().filter(|one| one.mutant.is_none() && one.grade != Grade::Skipped).count();
         let healthy = match (runs, count(Grade::FalseAlarm, false)) {
             (0, _) => "not run".to_owned(),
             (_, 0) => format!("{} of {runs} passed", count(Grade::Passed, false)),
@@ -141,11 +144,12 @@ pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
     let mut suite = TestSuite::new(format!("gauntlet.audit.{system}"));
     for one in all {
         let mut status = match one.grade.exit() {
+            ExitCode::Passed if one.grade == Grade::Skipped => TestCaseStatus::skipped(),
             ExitCode::Passed => TestCaseStatus::success(),
             ExitCode::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
             _ => TestCaseStatus::non_success(NonSuccessKind::Error),
         };
-        if one.grade.exit() != ExitCode::Passed {
+        if !matches!(one.grade, Grade::Killed | Grade::Passed) {
             status.set_message(format!("{} {}", one.grade.word(), one.why).trim_end().to_owned());
         }
         let mut case = TestCase::new(one.name(), status);
@@ -188,6 +192,7 @@ mod tests {
             audited("redis.failover", Some("slow"), Grade::KilledByAnother),
             audited("pod.kill", None, Grade::FalseAlarm),
             audited("pod.kill", Some("lock"), Grade::Survived),
+            audited("release.upgrade", None, Grade::Skipped),
             audited("release.upgrade", Some("renamed"), Grade::Unclear),
         ];
         let expected = "\

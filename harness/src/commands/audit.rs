@@ -20,7 +20,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Contract, Error, ExitCode};
-use gauntlet_engine::Scenario;
+use gauntlet_engine::{Scenario, plan};
 use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, exit_code, junit, matrix};
@@ -40,16 +40,17 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let deployment = found.contract.deployment(None);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.folder)?;
-    mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only));
-    if arguments.without_faults {
-        mutants.retain(|mutant| effort(&mutant.scenario).is_some_and(|effort| effort < Effort::Faults));
-    }
+    let is_allowed = |name: &str| !arguments.without_faults || effort(name).is_some_and(|it| it < Effort::Faults);
+    mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only) && is_allowed(&mutant.scenario));
     if mutants.is_empty() {
         return Err(Error::input(format!("{} has no such mutants", arguments.system)).hint(
             "a mutant is the overlay broken in one way: a kustomization in mutants/SCENARIO/NAME beside the contract",
         ));
     }
-    let tries = tries::tries(&found.contract, &mutants, arguments.healthy, effort);
+    // A scenario without a mutant can raise false alarms too.
+    let mut scenarios = deployment.map(applicable).unwrap_or_default();
+    scenarios.retain(|name| is_chosen(name, &arguments.only) && is_allowed(name));
+    let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
     let interrupted = interrupt::token()?;
     let mut all = Vec::new();
     // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
@@ -59,6 +60,10 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         all.extend(results(arguments, &found.contract, tries, parallel, &interrupted).await?);
     }
     say(matrix(&all));
+    let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
+    if all.len() < planned {
+        say(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
+    }
     if let Some(path) = &arguments.junit {
         let text = junit(&found.contract.name.value, &all).map_err(Error::harness)?;
         std::fs::write(path, text)
@@ -69,6 +74,12 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
 
 fn is_chosen(id: &str, only: &[String]) -> bool {
     only.is_empty() || only.iter().any(|filter| id.contains(filter))
+}
+
+/// The names of the scenarios that apply to the deployment.
+fn applicable(deployment: Deployment<'_>) -> Vec<&'static str> {
+    let applicable = registry::all().into_iter().filter(|scenario| plan::applies(*scenario, deployment).is_ok());
+    applicable.map(|scenario| scenario.info().name).collect()
 }
 
 fn scenario(name: &str) -> Option<&'static dyn Scenario> {

@@ -59,6 +59,7 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
 fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
     match outcome.verdict {
         Verdict::Passed(_) => (Grade::Passed, String::new()),
+        Verdict::Skipped { .. } => (Grade::Skipped, outcome.reasons(run).join("; ")),
         Verdict::Failed => (Grade::FalseAlarm, format!("by {}", names(broken(outcome)))),
         _ => (Grade::Unclear, unclear(run, outcome)),
     }

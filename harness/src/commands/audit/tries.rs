@@ -51,25 +51,28 @@ impl Target {
     }
 }
 
-/// Plans one run per mutant, and `healthy` runs of the same scenarios on the mutants' base overlays; quickest first.
+/// Plans one run per mutant, and `healthy` runs of the same scenarios on the mutants' base overlays and of `scenarios`
+/// on the default overlay; quickest first.
 ///
 /// A scenario without `effort` is not run on the healthy deployment: that would be rolled out over itself, which changes nothing.
 pub fn tries(
     contract: &Contract,
     mutants: &[Mutant],
+    scenarios: &[&str],
     healthy: u16,
     effort: impl Fn(&str) -> Option<Effort>,
 ) -> Vec<Try> {
     let default = contract.deployment(None).map_or("", |deployment| deployment.overlay_name);
     let overlay = |mutant: &Mutant| mutant.overlay.as_deref().unwrap_or(default).to_owned();
     let mut groups: BTreeMap<(Effort, String, Option<&str>), Vec<String>> = BTreeMap::new();
-    for mutant in mutants {
-        let Some(effort) = effort(&mutant.scenario) else { continue };
+    let of_mutants = mutants.iter().map(|mutant| (mutant.scenario.as_str(), overlay(mutant)));
+    for (scenario, overlay) in of_mutants.chain(scenarios.iter().map(|name| (*name, default.to_owned()))) {
+        let Some(effort) = effort(scenario) else { continue };
         // Scenarios with faults are slow, so each gets its own cluster.
-        let alone = (effort == Effort::Faults).then_some(mutant.scenario.as_str());
-        let scenarios = groups.entry((effort, overlay(mutant), alone)).or_default();
-        if !scenarios.contains(&mutant.scenario) {
-            scenarios.push(mutant.scenario.clone());
+        let alone = (effort == Effort::Faults).then_some(scenario);
+        let group = groups.entry((effort, overlay, alone)).or_default();
+        if !group.iter().any(|name| name == scenario) {
+            group.push(scenario.to_owned());
         }
     }
     let mut tries = Vec::new();
@@ -116,7 +119,7 @@ objectives: {}
         Mutant { scenario, name, folder: PathBuf::new(), promise, check, overlay: None }
     }
 
-    fn planned(mutants: &[Mutant], healthy: u16) -> Vec<(String, String)> {
+    fn planned(mutants: &[Mutant], scenarios: &[&str], healthy: u16) -> Vec<(String, String)> {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let effort = |scenario: &str| match scenario.split_once('.').unwrap().0 {
             "manifests" => Some(Effort::Manifests),
@@ -128,7 +131,7 @@ objectives: {}
             let mutant = if one.target == Target::Healthy { "" } else { " mutant" };
             (one.scenarios.join(","), format!("{}{mutant}", one.overlay))
         };
-        tries(&contract, mutants, healthy, effort).into_iter().map(tried).collect()
+        tries(&contract, mutants, scenarios, healthy, effort).into_iter().map(tried).collect()
     }
 
     #[test]
@@ -149,7 +152,14 @@ objectives: {}
             ("fault.b", "production mutant"),
         ];
         let expected: Vec<(String, String)> = expected.map(|(a, b)| (a.to_owned(), b.to_owned())).into();
-        assert_eq!(planned(&mutants, 1), expected);
+        assert_eq!(planned(&mutants, &[], 1), expected);
+    }
+
+    #[test]
+    fn scenarios_without_a_mutant_run_on_the_healthy_deployment_too() {
+        let expected = [("fault.a", "production"), ("fault.b", "production"), ("fault.a", "production mutant")];
+        let expected = expected.map(|(a, b)| (a.to_owned(), b.to_owned()));
+        assert_eq!(planned(&[mutant("fault.a", None, None)], &["fault.a", "fault.b"], 1), expected);
     }
 
     #[test]
@@ -161,7 +171,7 @@ objectives: {}
             ("upgrade.a", 10, 0),
             ("manifests.a", 0, 0),
         ] {
-            assert_eq!(planned(&[mutant(scenario, None, None)], healthy).len(), runs + 1, "{scenario}");
+            assert_eq!(planned(&[mutant(scenario, None, None)], &[], healthy).len(), runs + 1, "{scenario}");
         }
     }
 
@@ -169,7 +179,7 @@ objectives: {}
     fn a_mutant_expects_its_check_and_its_promise() {
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
         let expects = |promise, check, result: &Check| {
-            let one = tries(&contract, &[mutant("a.b", promise, check)], 0, |_| None).remove(0);
+            let one = tries(&contract, &[mutant("a.b", promise, check)], &[], 0, |_| None).remove(0);
             one.target.expects(result)
         };
         let result = Check::new("a.b", "c", "updates");
