@@ -4,10 +4,11 @@ use super::{Comparison, Context, quantity};
 use crate::check::{CheckResult, Subject};
 use crate::contract::object::ObjectFields;
 use crate::finding::PropertyValue;
-use crate::manifests::Manifest;
+use crate::manifests::{Manifest, Manifests};
 use crate::names;
 use crate::pattern;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let results = context.deployment.objects().filter_map(|promised| {
@@ -24,9 +25,10 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
             && promised.namespace.as_ref().is_none_or(|namespace| manifest.namespace() == namespace.value)
     };
     let found: Vec<&Manifest> = context.manifests.of_kind(&promised.kind.value).filter(is_meant).collect();
+    let some = Lists { complete: false, ordered: promised.in_order };
     if promised.absent {
         let is_it =
-            |manifest: &&&Manifest| promised.has.is_null() || matches_expected(&promised.has, &manifest.object, false);
+            |manifest: &&&Manifest| promised.has.is_null() || matches_expected(&promised.has, &manifest.object, some);
         let there = found.iter().filter(is_it);
         let there: Vec<&str> = there.map(|manifest| manifest.name()).collect();
         let mut comparison = Comparison::default();
@@ -40,15 +42,49 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
     for manifest in found {
         let place = if promised.name.is_none() { format!("{}: ", manifest.name()) } else { String::new() };
         let mut fields = Fields { comparison: &mut comparison, place: &place };
-        fields.compare("", &promised.has, &manifest.object, false);
-        fields.compare("", &promised.exactly, &manifest.object, true);
+        fields.compare("", &promised.has, &manifest.object, some);
+        fields.compare("", &promised.exactly, &manifest.object, Lists { complete: true, ..some });
+        for (container, variables) in &promised.environment {
+            let found = json!(environment(context.manifests, manifest, container));
+            fields.compare(&format!("{container}.env"), &json!(variables), &found, some);
+        }
         if !promised.lacks.is_null() {
             let expected = promised.lacks.to_string();
-            let is_there = matches_expected(&promised.lacks, &manifest.object, false);
+            let is_there = matches_expected(&promised.lacks, &manifest.object, Lists::default());
             comparison.expect(format!("{place}forbidden fields"), !is_there, PropertyValue::Empty, expected);
         }
     }
     comparison
+}
+
+/// The effective variables of a container. `None` if the object has no such container.
+fn environment(manifests: &Manifests<'_>, manifest: &Manifest, container: &str) -> Option<BTreeMap<String, String>> {
+    let workload = manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, manifest))?;
+    let container = workload.all_containers().find(|it| it["name"] == container)?;
+    Some(manifests.environment(workload.namespace, container))
+}
+
+/// How lists are compared.
+#[derive(Debug, Clone, Copy, Default)]
+struct Lists {
+    /// They must have no other elements than the expected ones.
+    complete: bool,
+    /// The expected elements must appear in the same order.
+    ordered: bool,
+}
+
+impl Lists {
+    fn matches(self, expected: &[Value], found: &[Value]) -> bool {
+        let is_expected = |found| expected.iter().any(|expected| matches_expected(expected, found, self));
+        if self.complete && !(expected.len() == found.len() && found.iter().all(is_expected)) {
+            return false;
+        }
+        let mut rest = found.iter();
+        expected.iter().all(|expected| {
+            let is_it = |found| matches_expected(expected, found, self);
+            if self.ordered { rest.any(is_it) } else { found.iter().any(is_it) }
+        })
+    }
 }
 
 struct Fields<'a> {
@@ -59,14 +95,14 @@ struct Fields<'a> {
 
 impl Fields<'_> {
     /// Compares field by field, so that a difference names its field.
-    fn compare(&mut self, path: &str, expected: &Value, found: &Value, complete: bool) {
+    fn compare(&mut self, path: &str, expected: &Value, found: &Value, lists: Lists) {
         if let Some(fields) = expected.as_object() {
             for (key, expected) in fields {
                 let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-                self.compare(&path, expected, &found[key], complete);
+                self.compare(&path, expected, &found[key], lists);
             }
         } else if !expected.is_null() {
-            let holds = matches_expected(expected, found, complete);
+            let holds = matches_expected(expected, found, lists);
             let found = PropertyValue::or_absent((!found.is_null()).then(|| format_value(&part(expected, found))));
             self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
         }
@@ -88,23 +124,26 @@ fn part(expected: &Value, found: &Value) -> Value {
             fields.iter().map(|(key, expected)| (key.clone(), part(expected, &found[key]))).collect()
         }
         (Value::Array(expected), Value::Array(found)) if expected.iter().all(Value::is_object) => {
-            let first = expected.first().unwrap_or(&Value::Null);
-            found.iter().map(|found| part(first, found)).collect()
+            let shares_field = |expected: &Value, found: &Value| {
+                expected.as_object().is_some_and(|fields| fields.keys().any(|key| !found[key].is_null()))
+            };
+            let reduced = |found| {
+                let similar = expected.iter().find(|expected| shares_field(expected, found)).or(expected.first());
+                part(similar.unwrap_or(&Value::Null), found)
+            };
+            found.iter().map(reduced).collect()
         }
         _ => found.clone(),
     }
 }
 
-/// Whether a value is as expected. With `complete`, lists must have no extra elements.
-fn matches_expected(expected: &Value, found: &Value, complete: bool) -> bool {
+/// Whether a value is as expected.
+fn matches_expected(expected: &Value, found: &Value, lists: Lists) -> bool {
     match (expected, found) {
         (Value::Object(fields), _) => {
-            fields.iter().all(|(key, expected)| matches_expected(expected, &found[key], complete))
+            fields.iter().all(|(key, expected)| matches_expected(expected, &found[key], lists))
         }
-        (Value::Array(expected), Value::Array(found)) => {
-            let is_there = |expected| found.iter().any(|found| matches_expected(expected, found, complete));
-            (!complete || expected.len() == found.len()) && expected.iter().all(is_there)
-        }
+        (Value::Array(expected), Value::Array(found)) => lists.matches(expected, found),
         (Value::String(wanted), Value::String(text)) if wanted.len() > 1 && wanted.contains('*') => {
             pattern::matches(wanted, text)
         }
@@ -116,7 +155,50 @@ fn matches_expected(expected: &Value, found: &Value, complete: bool) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+
+    #[test]
+    fn lists_are_compared_for_completeness_and_order_on_request() {
+        for (expected, found, complete, ordered, matches) in [
+            (json!([1, 2]), json!([2, 3, 1]), false, false, true),
+            (json!([1, 2]), json!([2, 3, 1]), false, true, false),
+            (json!([1, 2]), json!([1, 3, 2]), false, true, true),
+            (json!([1, 2]), json!([1, 3, 2]), true, true, false),
+            (json!([1, 1]), json!([1, 2]), true, false, false),
+            (json!([1, 1, 2]), json!([1, 2, 2]), true, true, false),
+            (json!([1, 1, 2]), json!([1, 1, 2]), true, true, true),
+        ] {
+            let lists = Lists { complete, ordered };
+            assert_eq!(matches_expected(&expected, &found, lists), matches, "{expected} {found} {lists:?}");
+        }
+    }
+
+    #[test]
+    fn a_variable_has_the_value_of_its_last_source() {
+        let (map, secret) = (json!({"configMapRef": {"name": "web"}}), json!({"secretRef": {"name": "web"}}));
+        for (container, expected) in [
+            (json!({"name": "web", "envFrom": [map]}), json!("json")),
+            (json!({"name": "web", "envFrom": [map], "env": [{"name": "LOG", "value": "text"}]}), json!("text")),
+            (json!({"name": "web", "envFrom": [secret, map]}), json!("json")),
+            (json!({"name": "web", "envFrom": [map, secret]}), json!(null)),
+            (json!({"name": "web"}), json!(null)),
+            (json!({"name": "sidecar", "envFrom": [map]}), json!(null)),
+        ] {
+            let metadata = json!({"name": "web", "namespace": "shop"});
+            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
+            let all = Manifest::rendered(&[
+                json!({"kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
+                json!({"kind": "ConfigMap", "metadata": metadata, "data": {"LOG": "json"}}),
+                json!({"kind": "Secret", "metadata": metadata, "stringData": {"LOG": "text"}}),
+            ]);
+            assert_eq!(json!(environment(&Manifests::of(&all), &all[0], "web"))["LOG"], expected, "{container}");
+        }
+    }
+
+    #[test]
+    fn difference_shows_list_elements_of_different_shapes() {
+        let steps = json!([{"setWeight": 10}, {"pause": {"duration": "5m"}}]);
+        assert_eq!(part(&steps, &steps), steps);
+    }
 
     #[test]
     fn difference_shows_only_the_expected_fields() {
@@ -144,7 +226,11 @@ mod tests {
             (json!({"containers": [{"name": "a", "ports": [{"port": 80}]}]}), false, true),
             (json!({"containers": [{"name": "b", "ports": [{"port": 80}]}]}), false, false),
         ] {
-            assert_eq!(matches_expected(&expected, &object, complete), is_expected, "{expected} {complete}");
+            assert_eq!(
+                matches_expected(&expected, &object, Lists { complete, ordered: false }),
+                is_expected,
+                "{expected} {complete}"
+            );
         }
     }
 }

@@ -5,6 +5,7 @@ use super::model::{Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// Expected fields of an object in the manifests, written as a partial object. In strings `*` is a wildcard, unless the
 /// string is just `*`. Quantities are compared by value.
@@ -23,6 +24,13 @@ pub struct ObjectFields {
     /// Required fields whose lists must have no further elements.
     #[serde(default)]
     pub exactly: Value,
+    /// The elements of lists in `has` and `exactly` must appear in the given order.
+    #[serde(default)]
+    pub in_order: bool,
+    /// Required environment variables of a workload, by container name. They are compared with the effective values,
+    /// after `envFrom` and `env` are applied. A variable from a Secret counts as absent.
+    #[serde(default)]
+    pub environment: BTreeMap<String, BTreeMap<String, Value>>,
     /// No such object may exist. If `has` is given, only objects that match it count.
     #[serde(default)]
     pub absent: bool,

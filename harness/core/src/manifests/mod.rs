@@ -174,15 +174,20 @@ impl<'a> Manifests<'a> {
 
     /// The variables of a container whose values are in the manifests: literal ones and those from ConfigMaps.
     pub fn environment(&self, namespace: &str, container: &Value) -> BTreeMap<String, String> {
-        let data = |source: &Value| {
-            let is_it = |map: &&Manifest| map.namespace() == namespace && source["name"] == map.name();
-            self.of_kind("ConfigMap").find(is_it).and_then(|map| map.object["data"].as_object())
+        let field = |kind: &str, source: &Value, field: &str| {
+            let is_it = |it: &&Manifest| it.namespace() == namespace && source["name"] == it.name();
+            self.of_kind(kind).find(is_it).and_then(|it| it.object[field].as_object())
         };
+        let data = |source: &Value| field("ConfigMap", source, "data");
         let mut variables = BTreeMap::new();
         for source in list(container, "envFrom") {
             let prefix = source["prefix"].as_str().unwrap_or_default();
             for (key, value) in data(&source["configMapRef"]).into_iter().flatten() {
                 variables.extend(value.as_str().map(|value| (format!("{prefix}{key}"), value.to_owned())));
+            }
+            let of_secret = ["data", "stringData"].map(|name| field("Secret", &source["secretRef"], name));
+            for (key, _) in of_secret.into_iter().flatten().flatten() {
+                variables.remove(&format!("{prefix}{key}"));
             }
         }
         for variable in list(container, "env") {
