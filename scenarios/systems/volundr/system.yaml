@@ -410,11 +410,6 @@ objects:
   - kind: Deployment
     name: volundr
     namespace: volundr
-    lacks: {spec: {template: {spec: {containers: [{env: [{name: AUTHORIZATION_ADAPTER}]}]}}}}
-    promise: authorization
-  - kind: Deployment
-    name: volundr
-    namespace: volundr
     has: {spec: {template: {spec: {containers: [{name: volundr, livenessProbe: {httpGet: {path: /health}}}]}}}}
     promise: api
   - kind: Ingress
@@ -423,10 +418,10 @@ objects:
     has: {spec: {tls: [{hosts: [volundr.example.com], secretName: volundr-tls}]}}
     promise: ingress.tls
     overlays: [required, production, alternatives]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {DATABASE_HOST: postgres, DATABASE_PORT: "5432"}}
+    environment: {volundr: {DATABASE_HOST: postgres, DATABASE_PORT: "5432"}}
     promise: database.external
   - kind: Ingress
     name: volundr
@@ -463,10 +458,10 @@ objects:
     namespace: volundr
     has: {spec: {strategy: {type: Recreate}}}
     promise: sessions
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {VAULT_ADDRESS: "*://*"}}
+    environment: {volundr: {VAULT_ADDRESS: "*://*"}}
     promise: credentials
     overlays: [production]
   - kind: Deployment
@@ -480,21 +475,21 @@ objects:
               - image: "volundr-migrations:*"
                 env: [{valueFrom: {secretKeyRef: {name: volundr-db}}}]
     promise: database.migrations
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {IDENTITY_ADAPTER: EnvoyHeaderIdentityAdapter}}
+    environment: {volundr: {IDENTITY_ADAPTER: EnvoyHeaderIdentityAdapter}}
     promise: identity
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {AUTHORIZATION_ADAPTER: SimpleRoleAuthorizationAdapter}}
+    environment: {volundr: {AUTHORIZATION_ADAPTER: SimpleRoleAuthorizationAdapter}}
     promise: authorization
     overlays: [required, production, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {AUTHORIZATION_ADAPTER: CerbosAuthorizationAdapter}}
+    environment: {volundr: {AUTHORIZATION_ADAPTER: CerbosAuthorizationAdapter}}
     promise: authorization
     overlays: [alternatives]
   # Every claim: those of sessions and homes.
@@ -514,6 +509,13 @@ objects:
     has: {data: {envoy.yaml: "*envoy.filters.http.jwt_authn*"}}
     promise: tokens.api
     overlays: [production, alternatives, development]
+  # The adapter trusts a header. Unless Envoy sets it from the token, any client can choose its value.
+  - kind: ConfigMap
+    name: volundr-envoy
+    namespace: volundr
+    has: {data: {envoy.yaml: "*claim_to_headers:*claim_name: sub*"}}
+    promise: identity
+    overlays: [production, alternatives]
   - kind: SecurityPolicy
     name: sessions
     namespace: volundr
@@ -523,51 +525,57 @@ objects:
         jwt: {providers: [{remoteJWKS: {uri: "*://*"}}]}
     promise: tokens.sessions
     overlays: [production, alternatives, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {CREDENTIAL_STORE: vault}}
+    environment: {volundr: {CREDENTIAL_STORE: vault}}
     promise: credentials
     overlays: [production, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {CREDENTIAL_STORE: infisical}}
+    environment: {volundr: {CREDENTIAL_STORE: infisical}}
     promise: credentials
     overlays: [alternatives]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {SECRET_INJECTION: csi}}
+    environment: {volundr: {SECRET_INJECTION: csi}}
     promise: injection
     overlays: [production, alternatives, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {CORS_ORIGINS: "https://volundr.example.com"}}
+    environment: {volundr: {CORS_ORIGINS: "https://volundr.example.com"}}
     promise: cors
     overlays: [production, alternatives, development]
   - kind: ClusterPolicy
     name: volundr-claims
-    has: {spec: {rules: [{match: {any: [{resources: {kinds: [Pod], namespaces: [volundr]}}]}, validate: {failureAction: Enforce}}]}}
+    has:
+      spec:
+        rules:
+          - match: {any: [{resources: {kinds: [Pod], namespaces: [volundr]}}]}
+            validate:
+              failureAction: Enforce
+              foreach: [{deny: {conditions: {all: [{operator: AnyIn, value: [session-*, home-*]}, {operator: AnyNotIn}]}}}]
     promise: claims.isolated
     overlays: [production, alternatives, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {LOG_FORMAT: json}}
+    environment: {volundr: {LOG_FORMAT: json}}
     promise: logs
     overlays: [production, alternatives, development]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {EVENTS_URL: "*://events:*"}}
+    environment: {volundr: {EVENTS_URL: "*://events:*"}}
     promise: events.shared
     overlays: [alternatives]
-  - kind: ConfigMap
+  - kind: Deployment
     name: volundr
     namespace: volundr
-    has: {data: {OTEL_EXPORTER_OTLP_ENDPOINT: "*://*"}}
+    environment: {volundr: {OTEL_EXPORTER_OTLP_ENDPOINT: "*://*"}}
     promise: telemetry
     overlays: [alternatives]
   - kind: Deployment
