@@ -630,7 +630,11 @@ objects:
   - kind: Middleware
     name: cors-headers
     namespace: kosmos-ingress
-    exactly: {spec: {headers: {accessControlAllowOriginList: ["https://kosmos.nuvanta-holding.com"]}}}
+    exactly:
+      spec:
+        headers:
+          accessControlAllowOriginList: ["https://kosmos.nuvanta-holding.com"]
+          accessControlAllowMethods: [GET, POST, PUT, DELETE, OPTIONS]
     promise: edge
     overlays: [production, printed, canary]
   - kind: Deployment
@@ -654,8 +658,31 @@ objects:
               - {setWeight: 50}
               - {pause: {duration: 10m}}
               - {setWeight: 100}
+            # Without a traffic router, weights are approximated by replica counts: one pod of four gets 25 percent.
+            trafficRouting: {traefik: {weightedTraefikServiceName: zeus-weighted}}
+    inOrder: true
     promise: canary
     overlays: [canary]
+  - kind: IngressRoute
+    name: kosmos-api
+    namespace: kosmos-ingress
+    has: {spec: {routes: [{services: [{kind: TraefikService, name: zeus-weighted}]}]}}
+    promise: canary
+    overlays: [canary]
+  - kind: Deployment
+    namespace: kosmos-core
+    has: {spec: {template: {spec: {serviceAccountName: kosmos-agent}}}}
+    promise: account.rights
+  - kind: StatefulSet
+    name: minio
+    namespace: kosmos-db
+    has:
+      spec:
+        template:
+          spec:
+            containers: [{args: [/data], volumeMounts: [{name: data, mountPath: /data}]}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: minio-data}}]
+    promise: storage
   - kind: HorizontalPodAutoscaler
     name: zeus-hpa
     namespace: kosmos-core
