@@ -472,6 +472,45 @@ objects:
     promise: secrets
     overlays: [production]
   - kind: Deployment
+    namespace: gorax-dev
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - env:
+                  - {name: DATABASE_URL, valueFrom: {secretKeyRef: {name: dev-gorax-secrets, key: database-url}}}
+                  - {name: JWT_SECRET, valueFrom: {secretKeyRef: {name: dev-gorax-secrets, key: jwt-secret}}}
+                  - {name: ENCRYPTION_KEY, valueFrom: {secretKeyRef: {name: dev-gorax-secrets, key: encryption-key}}}
+    promise: secrets
+    overlays: [development]
+  - kind: Deployment
+    namespace: gorax-staging
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - env:
+                  - {name: DATABASE_URL, valueFrom: {secretKeyRef: {name: staging-gorax-secrets, key: database-url}}}
+                  - {name: JWT_SECRET, valueFrom: {secretKeyRef: {name: staging-gorax-secrets, key: jwt-secret}}}
+                  - {name: ENCRYPTION_KEY, valueFrom: {secretKeyRef: {name: staging-gorax-secrets, key: encryption-key}}}
+    promise: secrets
+    overlays: [staging]
+  - kind: Deployment
+    has:
+      spec:
+        template:
+          spec:
+            volumes: [{name: config, configMap: {name: "*-gorax-config"}}]
+            containers: [{volumeMounts: [{name: config}]}]
+    promise: settings
+  - kind: Deployment
+    namespace: gorax-prod
+    has: {spec: {template: {spec: {serviceAccountName: prod-gorax}}}}
+    promise: rbac
+    overlays: [production]
+  - kind: Deployment
     namespace: gorax-prod
     has: {spec: {template: {spec: {containers: [{image: "gorax/*:v*.*.*"}]}}}}
     promise: images
