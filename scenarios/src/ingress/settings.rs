@@ -92,7 +92,9 @@ fn wanted<'a>(deployed: &Annotations, promised: impl Iterator<Item = (&'a String
     let mut wanted = deployed.clone();
     for (name, value) in promised {
         let Some(name) = name.strip_prefix(ANNOTATIONS) else { continue };
-        if !wanted.get(name).is_some_and(|found| pattern::matches(value, found)) {
+        // A limit of zero disables rate limiting, so it does not count as "any limit".
+        let is_kept = |found: &String| pattern::matches(value, found) && !(name == "limit-rps" && found == "0");
+        if !wanted.get(name).is_some_and(is_kept) {
             wanted.insert(name.to_owned(), value.clone());
         }
     }
@@ -234,6 +236,7 @@ mod tests {
         ]);
         for (deployed, expected) in [
             (of(&[("limit-rps", "10")]), of(&[("enable-cors", "true"), ("limit-rps", "10")])),
+            (of(&[("limit-rps", "0")]), of(&[("enable-cors", "true"), ("limit-rps", "*")])),
             (of(&[("enable-cors", "yes")]), of(&[("enable-cors", "true"), ("limit-rps", "*")])),
         ] {
             assert_eq!(wanted(&deployed, promised.iter()), expected);
