@@ -1,7 +1,7 @@
-//! `api.outage`: the API server is down for two minutes. Services must keep serving clients, and controllers must catch
-//! up afterwards. It needs no contract.
+//! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
+//! finishing, and controllers must catch up afterwards. It needs no contract.
 
-use crate::workload::{checks, now_us, start_asking};
+use crate::workload::{Load, Writers, checks, now_us, start_asking};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
@@ -26,6 +26,9 @@ const AWAY_FOR: Duration = Duration::from_secs(120);
 const SERVED: u64 = 50;
 
 const SERVED_WITHIN: Duration = Duration::from_secs(30);
+
+/// The share of jobs that may be late or fail: the deleted pod may have been working on some.
+const INTERRUPTED_JOBS_PERCENT: u64 = 5;
 
 pub struct ApiServerOutage;
 
@@ -55,6 +58,7 @@ impl Scenario for ApiServerOutage {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let (control, writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
         let candidates = replaceable(&ctx.workloads, &ctx.view().snapshot());
         let lost = ctx.choose("lost", &candidates, |(_, pod)| pod.name.clone()).cloned();
         let observe = async {
@@ -68,16 +72,20 @@ impl Scenario for ApiServerOutage {
         };
         let fault = ApiOutage::new(lost.iter().map(|(_, pod)| pod.clone()).collect());
         let Some(observed) = ctx.with_fault(fault, &control, observe).await? else {
-            return fleet.finish().await.map(drop);
+            fleet.finish().await?;
+            return Writers::conclude(writers, None).await;
         };
         let situation = Situation::ApiAway;
         let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
-        ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
+        let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
         fleet.await_service(SERVED, SERVED_WITHIN).await?;
         // Pod changes during the outage reach the API server only afterwards, and Services follow then.
         let window = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
         let histories = fleet.finish().await?;
         checks::services_served(ctx, &histories, &situation, window, checks::SHORTEST_LIMIT);
+        if let Some(writers) = writers {
+            checks::jobs_done(ctx, &writers.judge(is_steady).await?, &situation, INTERRUPTED_JOBS_PERCENT);
+        }
         Ok(())
     }
 }

@@ -83,8 +83,7 @@ impl Scenario for MonitoringScrape {
             }
         };
         // Many metrics appear with the first event that they count.
-        let fleet =
-            if monitoring.metrics.is_empty() { None } else { Some(start_load(ctx, Load::every_ms(50)).await?.1) };
+        let fleet = if monitoring.metrics.is_empty() { None } else { Some(start_load(ctx, Load::LIGHT).await?.1) };
         ctx.phase(Phase::Observe);
         judge.targets(&prometheus, &rejected).await;
         judge.metrics(&prometheus).await;

@@ -10,7 +10,7 @@ mod follow;
 mod groups;
 mod manifests;
 
-use crate::workload::{checks, start_asking};
+use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -56,20 +56,22 @@ impl Scenario for ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let (control, writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
         let situation = Situation::ProceduresFollowed;
         let check = ctx.check(names::STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
         let observe = async {
-            if ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await {
+            let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
+            if is_steady {
                 fleet.await_service(SERVED, SERVED_WITHIN).await?;
             }
-            Ok(())
+            Ok(is_steady)
         };
         let observed = ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
         let histories = fleet.finish().await?;
-        if let Some(observed) = observed {
+        if let Some(observed) = &observed {
             let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
             checks::services_served(ctx, &histories, &situation, window, LIMIT);
         }
-        Ok(())
+        Writers::conclude(writers, observed.map(|observed| observed.seen)).await
     }
 }

@@ -128,17 +128,27 @@ pub fn jobs_done_after(ctx: &ScenarioContext, histories: &Histories, check: &Che
 /// Checks that jobs were accepted and completed as promised without a fault. Other checks accept any final state, so a
 /// system that refuses every job would pass them.
 pub fn jobs_done_without_fault(ctx: &ScenarioContext, histories: &Histories) {
+    jobs_done(ctx, histories, &Situation::NoFault, 0);
+}
+
+/// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
+/// than promised. Records only a broken result.
+pub fn jobs_done(ctx: &ScenarioContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.deployment().pipelines() {
         let Some(history) = histories.of(&pipeline.name.value) else { continue };
         let url = pipeline.submit_url.clone();
         let refused = refusal(history).map(|answer| Finding::NoAnswer { url, message: answer.to_owned() });
-        let Some(finding) = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0)) else {
-            continue;
-        };
+        let found = refused.or_else(|| not_done(history, &pipeline.done_state, pipeline.done_within.0));
+        let Some(finding) = found.filter(|finding| !is_tolerated(finding, tolerated_percent)) else { continue };
         let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
-        let check = ctx.check(names::JOBS_DONE, promise).when(Situation::NoFault);
+        let check = ctx.check(names::JOBS_DONE, promise).when(situation.clone());
         ctx.record(check.about(Subject::client(&pipeline.name.value)).broken(finding).at(now_us() / 1000));
     }
+}
+
+fn is_tolerated(finding: &Finding, percent: u64) -> bool {
+    matches!(finding, Finding::JobsNotDone { of, states, late, .. }
+        if (late + states.values().sum::<u64>()) * 100 <= of * percent)
 }
 
 /// Checks that every row or key that a database acknowledged still exists, whatever the fault.
@@ -577,6 +587,15 @@ mod tests {
         ] {
             let times = (0..requests).map(|request| request * every_ms * 1000);
             assert_eq!(slowness(times, endpoint).is_some(), is_slow, "{every_ms} ms, {requests} requests");
+        }
+    }
+
+    #[test]
+    fn late_and_failed_jobs_share_one_tolerance() {
+        for (late, failed, percent, expected) in [(1, 0, 0, false), (3, 2, 5, true), (3, 3, 5, false)] {
+            let finding =
+                Finding::JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 };
+            assert_eq!(is_tolerated(&finding, percent), expected, "{late} {failed} {percent}");
         }
     }
 }

@@ -126,9 +126,12 @@ pub struct Load {
 
 impl Load {
     /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
-    pub fn every_ms(pause_ms: u64) -> Self {
+    pub const fn every_ms(pause_ms: u64) -> Self {
         Self { pause_ms, consume: false, pinned: false, services: false, looks_up: false }
     }
+
+    /// Five operations a second per worker, for faults that last minutes.
+    pub const LIGHT: Self = Self::every_ms(200);
 
     /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
     pub const SERVICES: Self = Self { pause_ms: 100, consume: false, pinned: false, services: true, looks_up: false };

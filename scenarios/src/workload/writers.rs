@@ -36,10 +36,23 @@ impl<'a> Writers<'a> {
         others: &OnceLock<ScenarioContext>,
         asked: Control,
     ) -> Result<(Control, Option<Self>), Error> {
+        Self::start_with(ctx, others, asked, Load::every_ms(50)).await
+    }
+
+    /// Like [`Writers::start`], with another load.
+    ///
+    /// # Errors
+    /// As [`Writers::start`].
+    pub async fn start_with(
+        ctx: &'a ScenarioContext,
+        others: &OnceLock<ScenarioContext>,
+        asked: Control,
+        load: Load,
+    ) -> Result<(Control, Option<Self>), Error> {
         if others.get().is_some() || !asked.is_clean() || Client::all(ctx.deployment()).is_empty() {
             return Ok((asked, None));
         }
-        let (control, fleet) = start_load_beside(ctx, Load::every_ms(50)).await?;
+        let (control, fleet) = start_load_beside(ctx, load).await?;
         Ok((control, Some(Self { ctx, fleet })))
     }
 
@@ -73,7 +86,7 @@ impl<'a> Writers<'a> {
     /// A client does not answer, or a history could not be fetched.
     pub async fn conclude(writers: Option<Self>, is_steady: Option<bool>) -> Result<(), Error> {
         match (writers, is_steady) {
-            (Some(writers), Some(is_steady)) => writers.judge(is_steady).await,
+            (Some(writers), Some(is_steady)) => writers.judge(is_steady).await.map(drop),
             (Some(writers), None) => writers.fleet.finish().await.map(drop),
             (None, _) => Ok(()),
         }
@@ -81,7 +94,10 @@ impl<'a> Writers<'a> {
 
     /// Lets the writers read their data back, and checks it. Unavailability is not judged: a store without replicas has
     /// to wait for its pod or node.
-    async fn judge(self, is_steady: bool) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// As [`Writers::conclude`].
+    pub async fn judge(self, is_steady: bool) -> Result<Histories, Error> {
         let Self { ctx, fleet } = self;
         if is_steady {
             fleet.await_service(AT_WORK, AT_WORK_WITHIN).await?;
@@ -94,7 +110,7 @@ impl<'a> Writers<'a> {
                 None => ctx.note(format!("{}: the contract does not say how much it may lose", client.name())),
             }
         }
-        Ok(())
+        Ok(histories)
     }
 }
 

@@ -93,7 +93,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
         names::INTERRUPTED_RUNS_REPEATED => "a run that a kill interrupts is repeated".to_owned(),
         names::JOB_ENDS => format!("{of} completes"),
-        names::JOBS_DONE => "jobs are accepted and completed in time while the system is healthy".to_owned(),
+        names::JOBS_DONE => "jobs are accepted and completed in time".to_owned(),
         names::JOBS_END_ONCE => "every accepted job finishes exactly once".to_owned(),
         names::NO_JOB_DUPLICATED => "no job finishes twice or is rerun needlessly".to_owned(),
         names::NO_JOB_LOST => "every accepted job finishes".to_owned(),
