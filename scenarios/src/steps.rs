@@ -213,7 +213,7 @@ impl Procedure<'_> {
                 named.max_by_key(|workload| workload.name.value.len())
             }
         };
-        let container = workload.map_or("", |w| w.container.as_deref().unwrap_or(&w.name.value));
+        let container = workload.map_or("", |w| w.main_container());
         let place = ContainerRef { namespace: self.namespace, pod, container };
         let words: Vec<&str> = command.iter().map(String::as_str).collect();
         let output = exec::exec(self.ctx.access(), place, &words, self.within).await?;

@@ -92,7 +92,7 @@ impl<'a> Members<'a> {
     }
 
     pub fn container(&self) -> &str {
-        self.workload.container.as_deref().unwrap_or(&self.workload.name.value)
+        self.workload.main_container()
     }
 
     /// The containers that run in `pods`.

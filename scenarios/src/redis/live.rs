@@ -32,7 +32,7 @@ impl<'a> Members<'a> {
     }
 
     pub fn container(&self) -> &str {
-        self.workload.container.as_deref().unwrap_or(&self.workload.name.value)
+        self.workload.main_container()
     }
 
     pub fn pods(&self) -> Vec<Arc<Pod>> {

@@ -94,7 +94,7 @@ impl Member<'_> {
 
     async fn ask(&self, question: &[&str]) -> Result<String, String> {
         let command: Vec<&str> = self.store.cli.iter().map(String::as_str).chain(question.iter().copied()).collect();
-        let container = self.workload.container.as_deref().unwrap_or(&self.workload.name.value);
+        let container = self.workload.main_container();
         let place = ContainerRef { namespace: &self.workload.namespace.value, pod: &self.pod, container };
         match exec::exec(self.scope.access(), place, &command, ANSWERS_WITHIN).await {
             Ok(output) if output.success() => Ok(output.stdout),

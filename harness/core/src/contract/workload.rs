@@ -51,6 +51,13 @@ pub struct Workload {
     pub overlays: Only,
 }
 
+impl Workload {
+    /// The name of the main container: `container`, or else the name of the workload.
+    pub fn main_container(&self) -> &str {
+        self.container.as_deref().unwrap_or(&self.name.value)
+    }
+}
+
 fn one() -> Located<u32> {
     Located { value: 1, line: 0, column: 0 }
 }

@@ -173,7 +173,7 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
     fn hold(&self, pod: &str) -> Result<HoldContainer, Error> {
         let workload = self.ctx.deployment().workload(&self.target.store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness("the store has no workload"))?;
-        let container = workload.container.as_deref().unwrap_or(&workload.name.value);
+        let container = workload.main_container();
         Ok(HoldContainer::new(&workload.namespace.value, pod, container))
     }
 

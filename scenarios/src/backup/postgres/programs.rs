@@ -87,7 +87,7 @@ impl<'a> ServerPrograms<'a> {
     async fn run(&self, script: &str, bytes: &str, offset: &str) -> Result<Output, Error> {
         // The official image has the password of its first user in that variable.
         let script = format!("export PGPASSWORD=\"${{PGPASSWORD:-${{POSTGRES_PASSWORD:-}}}}\"\n{script}");
-        let container = self.workload.container.as_deref().unwrap_or(&self.workload.name.value);
+        let container = self.workload.main_container();
         let place = ContainerRef { namespace: &self.workload.namespace.value, pod: &self.pod, container };
         let command = ["sh", "-c", &script, "sh", self.user, self.database, &self.folder, bytes, offset];
         exec::exec(self.ctx.access(), place, &command, ENDS_WITHIN).await
