@@ -59,7 +59,8 @@ impl AfterNotice {
     /// nodes are lost, that is checked elsewhere.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
         let Some(history) = histories.of(SERVICES) else { return };
-        for endpoint in self.endpoints.iter().filter(|it| ctx.longest_without_pods(it, self.window) == Some(0)) {
+        let kept_a_pod = |it| ctx.longest_without_pods(it, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
+        for endpoint in self.endpoints.iter().filter(|it| kept_a_pod(it)) {
             let objective = ctx.deployment().serving(endpoint);
             let may_be_away =
                 objective.and_then(|it| it.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);

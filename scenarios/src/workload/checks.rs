@@ -507,8 +507,8 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 /// than their stand-ins.
 fn always_a_pod(ctx: &ScenarioContext, endpoint: &Endpoint, check: Check, window: TimeWindow) {
     ctx.record(match ctx.longest_without_pods(endpoint, window) {
-        Some(0) => check.held(Finding::AsExpected),
-        Some(us) => check.broken(Finding::WithoutPods { us }),
+        Some(gap) if gap.to_us == gap.from_us => check.held(Finding::AsExpected),
+        Some(gap) => check.broken(Finding::WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
         None => check.unknown(Finding::not_observed(NotObserved::PodsNotWatched)),
     });
 }

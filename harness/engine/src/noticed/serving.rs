@@ -25,21 +25,25 @@ impl ServingPods {
         }
     }
 
-    /// The longest time within the window without a serving pod, in microseconds; `None` if nothing was recorded by its
+    /// The longest part of the window without a serving pod, which may be empty; `None` if nothing was recorded by its
     /// end.
-    fn longest_without(&self, endpoint: &str, window: TimeWindow) -> Option<u64> {
+    fn longest_without(&self, endpoint: &str, window: TimeWindow) -> Option<TimeWindow> {
         let moments = self.0.get(endpoint).filter(|moments| moments.first().is_some_and(|it| it.0 <= window.to_us))?;
         let ends = moments.iter().skip(1).map(|(at, _)| *at).chain([u64::MAX]);
         let without = moments.iter().zip(ends).filter(|((_, serving), _)| *serving == 0);
-        let inside = |from: u64, to: u64| to.min(window.to_us).saturating_sub(from.max(window.from_us));
-        Some(without.map(|((from, _), to)| inside(*from, to)).max().unwrap_or(0))
+        let inside = |from: u64, to: u64| {
+            let from_us = from.max(window.from_us);
+            TimeWindow { from_us, to_us: to.min(window.to_us).max(from_us) }
+        };
+        let gaps = without.map(|((from, _), to)| inside(*from, to));
+        Some(gaps.max_by_key(|gap| gap.to_us - gap.from_us).unwrap_or(TimeWindow { to_us: window.from_us, ..window }))
     }
 }
 
 impl ScenarioContext {
-    /// The longest time without a serving pod for a Service, in microseconds; 0 if there always was one, `None` if it
-    /// was not observed.
-    pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<u64> {
+    /// The longest time without a serving pod for a Service; empty if there always was one, `None` if it was not
+    /// observed.
+    pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<TimeWindow> {
         let serving = self.serving_pods.lock().unwrap_or_else(PoisonError::into_inner);
         serving.longest_without(&endpoint.name, window)
     }
@@ -81,7 +85,9 @@ mod tests {
             let snapshot = Snapshot { pods: moment.chars().map(pod).collect(), ..Snapshot::default() };
             serving.see(std::slice::from_ref(&endpoint), &snapshot, second);
         }
-        serving.longest_without("web", TimeWindow { from_us: window.0, to_us: window.1 })
+        serving
+            .longest_without("web", TimeWindow { from_us: window.0, to_us: window.1 })
+            .map(|gap| gap.to_us - gap.from_us)
     }
 
     #[test]

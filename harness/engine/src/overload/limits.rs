@@ -13,7 +13,7 @@ const EXCEEDED_AT_MOST: f64 = 4.0;
 const SLOW_START_US: u64 = 60_000_000;
 
 /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
-/// failed or a wait timed out under extreme CPU pressure.
+/// failed, no pod was ready or a wait timed out under extreme CPU pressure.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let pressure = excuse(&result, readings, now_us);
     excused(result, pressure)
@@ -49,8 +49,8 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
             let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
             readings.during(from_us, at_us).filter(Pressure::explains_any_delay)
         }
-        // The moment lies within the failed requests.
-        Finding::FailedRequests { .. } if result.is_broken() => {
+        // The moment lies within the failed requests, or is when the last pod became unready.
+        Finding::FailedRequests { .. } | Finding::WithoutPods { .. } if result.is_broken() => {
             readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
         }
         _ => {
@@ -125,6 +125,8 @@ mod tests {
         for (finding, runnable, expected) in [
             (failed(), 20, Outcome::Broken),
             (failed(), 40, Outcome::Unknown),
+            (Finding::WithoutPods { us: 1 }, 20, Outcome::Broken),
+            (Finding::WithoutPods { us: 1 }, 40, Outcome::Unknown),
             (timed_out(), 20, Outcome::Broken),
             (timed_out(), 40, Outcome::Unknown),
             (away(14), 20, Outcome::Unknown),
