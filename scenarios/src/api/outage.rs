@@ -1,7 +1,7 @@
 //! `api.outage`: the API server is down for two minutes. Services must keep serving clients, jobs must keep
 //! finishing, and controllers must catch up afterwards. It needs no contract.
 
-use crate::workload::{Load, Writers, checks, now_us, start_asking};
+use crate::workload::{Histories, Load, Writers, checks, now_us, start_asking};
 use gauntlet_chaos::api_outage::ApiOutage;
 use gauntlet_chaos::replace::PodId;
 use gauntlet_cluster::ready::is_ready;
@@ -13,7 +13,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, expectation, names};
+use gauntlet_core::{Error, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -84,10 +84,21 @@ impl Scenario for ApiServerOutage {
         let histories = fleet.finish().await?;
         checks::services_served(ctx, &histories, &situation, window, checks::SHORTEST_LIMIT);
         if let Some(writers) = writers {
-            checks::jobs_done(ctx, &writers.judge(is_steady).await?, &situation, INTERRUPTED_JOBS_PERCENT);
+            check_jobs(ctx, &writers.judge(is_steady).await?, window);
         }
         Ok(())
     }
+}
+
+/// Checks that each pipeline kept accepting jobs during the window, and completed them in time.
+fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) {
+    for pipeline in ctx.deployment().pipelines() {
+        let (client, limit) = (pipeline.name.as_str(), pipeline.done_within.0.max(checks::SHORTEST_LIMIT));
+        let promise = pipeline.promise.as_ref().map_or(expectation::ANSWERS.id, |promise| promise.as_str());
+        let check = ctx.check(names::UNAVAILABILITY, promise).when(Situation::ApiAway).about(Subject::client(client));
+        checks::served(ctx, histories, check, checks::Served { client, groups: None, window, limit, metric: None });
+    }
+    checks::jobs_done(ctx, histories, &Situation::ApiAway, INTERRUPTED_JOBS_PERCENT);
 }
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave
