@@ -233,6 +233,42 @@ objects:
     namespace: nexus-runtime
     has: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: "*m", memory: "*Mi"}}}]}}}}
     promise: scaling
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {cpu: null}}}]}}}}
+    promise: scaling
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {memory: null}}}]}}}}
+    promise: scaling
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {securityContext: {runAsGroup: 0}}}}}
+    promise: security
+  # Both groups must be set; the document gives no values.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {securityContext: {runAsGroup: null}}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {securityContext: {fsGroup: null}}}}}
+    promise: security
+  - kind: Service
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {type: LoadBalancer}}
+    promise: network
+  - kind: Service
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {type: NodePort}}
+    promise: network
   - kind: Ingress
     name: nexus-runtime
     namespace: nexus-runtime
