@@ -1,4 +1,5 @@
 # The init job ends as soon as the first node knows the cluster, however many nodes are lacking: it is never stuck.
+# It waits for that node first: NetworkPolicies admit a new pod late, and a refused connection would run the intact script.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -18,5 +19,6 @@ patches:
           - -c
           - >-
             . /etc/redis/conf/cli.sh;
+            until [ "$(ask -h cordum-redis-0.cordum-redis.cordum.svc PING)" = PONG ]; do sleep 1; done;
             cli -h cordum-redis-0.cordum-redis.cordum.svc CLUSTER INFO | grep -q '^cluster_slots_assigned:16384'
             || exec sh /etc/redis/conf/init.sh
