@@ -982,6 +982,27 @@ ingresses:
 
 # Assertions that fit no other table. Volume names are not from the guide: they link each mount to its ConfigMap.
 objects:
+  # "All Cordum Deployments use the default RollingUpdate strategy", which keeps a single replica until its successor is ready.
+  - kind: Deployment
+    namespace: cordum
+    lacks: {spec: {strategy: {type: Recreate}}}
+    promise: updates
+    overlays: [base, local, production]
+  - kind: Deployment
+    namespace: cordum
+    lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: 1}}}}
+    promise: updates
+    overlays: [base, local, production]
+  - kind: Deployment
+    namespace: cordum
+    lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: 100%}}}}
+    promise: updates
+    overlays: [base, local, production]
+  - kind: Deployment
+    namespace: cordum
+    lacks: {spec: {strategy: {rollingUpdate: {maxSurge: 0}}}}
+    promise: updates
+    overlays: [base, local, production]
   - kind: Ingress
     name: cordum
     namespace: cordum
