@@ -128,6 +128,7 @@ fn mistakes_are_located_and_explained() {
             "no step applies the overlay `production`",
         ),
         ("restore:\n", "restore:\n      - apply-overlay: {path: a}\n", "only allowed in `migrations`"),
+        ("restore:\n", "retainsOlder: true\n    restore:\n", "`retainsOlder` needs a restore step with `{until}`"),
         ("seen: {status: ImagePullBackOff}", "seen: no-endpoints", "a Deployment does not show this symptom"),
         (
             "name: cordum-dashboard\n      namespace",

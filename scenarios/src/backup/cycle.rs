@@ -99,6 +99,10 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         ctx.note(format!("acknowledged before the backup: {}", dataset.summary(&before)));
         let Taken { succeeded, time, control } = self.take(fleet, &before).await?;
         let Some((backup, before)) = self.prepare_recovery_target(before).await? else { return Ok(false) };
+        // Only in the first cycle, so that the second one covers the restore of the newest backup.
+        if self.target.backup.retains_older && self.loss == Loss::Deletion && !self.take_newer().await? {
+            return Ok(false);
+        }
         let lost = match self.loss {
             Loss::Deletion => {
                 let store = self.target.store.name.value.clone();
@@ -133,6 +137,14 @@ impl<K: TestDataset> BackupCycle<'_, K> {
         }
         ctx.record(check.held(Finding::AsExpected));
         Ok(Some((Some(target.backup.to_moment(&moment.time)), before)))
+    }
+
+    /// Takes a backup after the recovery target, which must not replace the earlier one. Returns whether it is complete.
+    async fn take_newer(&self) -> Result<bool, Error> {
+        let (ctx, target) = (self.ctx, self.target);
+        let job = format!("gauntlet-{}-newer", ctx.slug());
+        let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
+        Ok(self.check_taken(ended.as_ref()).await?.is_some())
     }
 
     /// A check in the situation after the data loss.

@@ -158,6 +158,9 @@ pub struct Backup {
     pub keep_successful: Option<u32>,
     #[serde(default)]
     pub keep_failed: Option<u32>,
+    /// A backup can still be restored after a newer one was taken. Only for point-in-time recovery.
+    #[serde(default)]
+    pub retains_older: bool,
     /// The restore steps, in order.
     pub restore: Vec<RestoreStep>,
     /// The time limit for the backup and for each restore step.

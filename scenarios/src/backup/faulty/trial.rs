@@ -32,6 +32,27 @@ const UNREADABLE_WITHIN: Duration = Duration::from_secs(90);
 /// The time of a backup whose job succeeded and that may be complete, and the outage during which it was taken.
 type Taken<'a> = (String, &'a Outage);
 
+/// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the
+/// claim's entries without earlier backups. A Job that does not end in time is deleted.
+///
+/// # Errors
+/// The Job cannot be created or deleted, or the claim cannot be listed.
+pub async fn attempt(
+    ctx: &ScenarioContext,
+    target: Target<'_>,
+    name: &str,
+) -> Result<(Option<Ended>, Vec<Entry>), Error> {
+    let before = checks::named_like_backups(&target.patterns(), &take::list(ctx, target).await?);
+    let job = checks::at_most_one_retry(take::job(ctx, target, name).await?);
+    let ended = take::run(ctx, target, name, job).await?;
+    if ended.is_none() {
+        jobs::delete(ctx.access(), target.namespace(), name).await?;
+    }
+    let mut entries = take::list(ctx, target).await?;
+    entries.retain(|entry| !before.contains(&entry.path));
+    Ok((ended, entries))
+}
+
 /// The steps of a trial, for any kind of store.
 #[async_trait]
 pub trait Trial: Send + Sync {
@@ -79,18 +100,8 @@ impl<'a, K: TestDataset> BackupTrial<'a, K> {
         format!("gauntlet-{}-{}", self.ctx.slug(), self.word(part))
     }
 
-    /// Takes a backup onto the claim. Returns how the job ended, and the claim's entries without earlier backups.
     async fn take(&self, part: &str) -> Result<(Option<Ended>, Vec<Entry>), Error> {
-        let before = checks::named_like_backups(&self.target.patterns(), &take::list(self.ctx, self.target).await?);
-        let name = self.job(part);
-        let job = checks::at_most_one_retry(take::job(self.ctx, self.target, &name).await?);
-        let ended = take::run(self.ctx, self.target, &name, job).await?;
-        if ended.is_none() {
-            jobs::delete(self.ctx.access(), self.target.namespace(), &name).await?;
-        }
-        let mut entries = take::list(self.ctx, self.target).await?;
-        entries.retain(|entry| !before.contains(&entry.path));
-        Ok((ended, entries))
+        attempt(self.ctx, self.target, &self.job(part)).await
     }
 
     /// The timestamp of a backup whose job succeeded, or else a finding.

@@ -3,10 +3,12 @@
 //! backups must be refused.
 //!
 //! - [`dataset`]: the test dataset, and digests of all tables
+//! - [`outage`]: the documented backup while the servers are down
 //! - [`programs`]: `pg_dump` and `pg_restore` in the server's pod
 //! - [`trial`]: backup and restore with those programs
 
 pub mod dataset;
+pub mod outage;
 pub mod programs;
 pub mod trial;
 
@@ -89,7 +91,9 @@ impl Scenario for BackupPostgres {
             Procedure::Documented(target) => {
                 let tool = Tool::client(ctx, &Client::Postgres(target.store)).await?;
                 let dataset = PostgresDataset { tool, everything: false };
-                if backup_and_restore(ctx, target, &dataset).await? {
+                if backup_and_restore(ctx, target, &dataset).await?
+                    && outage::back_up_without_servers(ctx, target).await?
+                {
                     let backup = with_recovery_target(target.backup, &dataset).await?;
                     restore_damaged(ctx, Target { backup: &backup, ..target }, &detectable(&backup.files)).await?;
                 }

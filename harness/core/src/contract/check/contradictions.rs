@@ -423,6 +423,9 @@ fn backups(findings: &mut Findings<'_>) {
         for name in missing(contract, &backup.restore) {
             findings.add(&backup.name, format!("its restore needs the workload `{name}`, which does not exist"));
         }
+        if backup.retains_older && !backup.is_to_moment() {
+            findings.add(&backup.name, "`retainsOlder` needs a restore step with `{until}`");
+        }
         if backup.restore.iter().any(|step| matches!(step, RestoreStep::ApplyOverlay { .. })) {
             findings.add(&backup.name, "`apply-overlay` is only allowed in `migrations`, not in a restore");
         }
