@@ -42,6 +42,7 @@ workloads:
     namespace: ledger
     labels: {app: etcd}
     replicas: 3
+    spread: true
     ports:
       - {name: client, port: 2379}
       - {name: peer, port: 2380}
@@ -52,6 +53,7 @@ workloads:
     namespace: ledger
     labels: {app: postgres}
     replicas: 3
+    spread: true
     ports:
       - {name: postgres, port: 5432}
       - {name: patroni, port: 8008}
@@ -62,6 +64,7 @@ workloads:
     namespace: ledger
     labels: {app: pgbouncer}
     replicas: 2
+    spread: true
     ports:
       - {name: postgres, port: 5432}
     service: database
@@ -132,11 +135,20 @@ backups:
     schedule: 0 2 * * *
     claim: postgres-archive
     files: base-{time}/base.tar.gz
+    retainsOlder: true
     restore:
       - run-job: {from: postgres-restore, env: {BACKUP: "{time}", UNTIL: "{until}"}}
       - delete-pod: {pod: postgres-single-0}
       - await-ready: {workload: postgres-single}
     within: 2m
+    promise: archive
+    overlays: [single]
+
+objects:
+  - kind: StatefulSet
+    name: postgres-single
+    namespace: ledger
+    has: {spec: {template: {spec: {containers: [{name: postgres, args: [archive_timeout=60]}]}}}}
     promise: archive
     overlays: [single]
 

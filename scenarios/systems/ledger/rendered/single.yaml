@@ -104,7 +104,9 @@
               "-c",
               "archive_mode=on",
               "-c",
-              "archive_command=sh /scripts/archive.sh \"%p\" \"%f\""
+              "archive_command=sh /scripts/archive.sh \"%p\" \"%f\"",
+              "-c",
+              "archive_timeout=60"
             ],
             "env": [
               {

@@ -61,6 +61,8 @@ spec:
             - archive_mode=on
             - -c
             - archive_command=sh /scripts/archive.sh "%p" "%f"
+            - -c
+            - archive_timeout=60
           env:
             - {name: PGDATA, value: /var/lib/postgresql/data/pgdata}
             - name: POSTGRES_PASSWORD
