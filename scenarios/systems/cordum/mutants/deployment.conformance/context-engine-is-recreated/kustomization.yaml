@@ -7,7 +7,7 @@ metadata:
     gauntlet.test/breaks: updates
     gauntlet.test/check: deployment.conformance/fields
 resources:
-  - ../../../deploy/production
+  - ../../../deploy/k8s/production
 patches:
   - target:
       kind: Deployment
