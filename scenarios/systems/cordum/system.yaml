@@ -985,22 +985,7 @@ objects:
   # "All Cordum Deployments use the default RollingUpdate strategy", which keeps a single replica until its successor is ready.
   - kind: Deployment
     namespace: cordum
-    lacks: {spec: {strategy: {type: Recreate}}}
-    promise: updates
-    overlays: [base, local, production]
-  - kind: Deployment
-    namespace: cordum
-    lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: 1}}}}
-    promise: updates
-    overlays: [base, local, production]
-  - kind: Deployment
-    namespace: cordum
-    lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: 100%}}}}
-    promise: updates
-    overlays: [base, local, production]
-  - kind: Deployment
-    namespace: cordum
-    lacks: {spec: {strategy: {rollingUpdate: {maxSurge: 0}}}}
+    ifSet: {spec: {strategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 25%, maxSurge: 25%}}}}
     promise: updates
     overlays: [base, local, production]
   - kind: Ingress

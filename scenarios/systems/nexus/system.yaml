@@ -262,12 +262,7 @@ objects:
   - kind: Service
     name: nexus-runtime
     namespace: nexus-runtime
-    lacks: {spec: {type: LoadBalancer}}
-    promise: network
-  - kind: Service
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {type: NodePort}}
+    ifSet: {spec: {type: ClusterIP}}
     promise: network
   - kind: Ingress
     name: nexus-runtime

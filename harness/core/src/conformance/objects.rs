@@ -44,6 +44,7 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         let mut fields = Fields { comparison: &mut comparison, place: &place };
         fields.compare("", &promised.has, &manifest.object, some);
         fields.compare("", &promised.exactly, &manifest.object, Lists { complete: true, ..some });
+        fields.compare("", &set_fields(&promised.if_set, &manifest.object), &manifest.object, some);
         for (container, variables) in &promised.environment {
             let found = json!(environment(context.manifests, manifest, container));
             fields.compare(&format!("{container}.env"), &json!(variables), &found, some);
@@ -55,6 +56,15 @@ fn of_objects(context: &Context<'_>, promised: &ObjectFields) -> Comparison {
         }
     }
     comparison
+}
+
+/// Reduces `expected` to the fields that `found` sets. A list counts as one field.
+fn set_fields(expected: &Value, found: &Value) -> Value {
+    match expected {
+        _ if found.is_null() => Value::Null,
+        Value::Object(fields) => fields.iter().map(|(key, it)| (key.clone(), set_fields(it, &found[key]))).collect(),
+        _ => expected.clone(),
+    }
 }
 
 /// The effective variables of a container. `None` if the object has no such container.
@@ -75,8 +85,8 @@ struct Lists {
 
 impl Lists {
     fn matches(self, expected: &[Value], found: &[Value]) -> bool {
-        let is_expected = |found| expected.iter().any(|expected| matches_expected(expected, found, self));
-        if self.complete && !(expected.len() == found.len() && found.iter().all(is_expected)) {
+        let fits = |wanted: usize, item: usize| matches_expected(&expected[wanted], &found[item], self);
+        if self.complete && !(expected.len() == found.len() && can_be_paired(found.len(), &fits)) {
             return false;
         }
         let mut rest = found.iter();
@@ -85,6 +95,25 @@ impl Lists {
             if self.ordered { rest.any(is_it) } else { found.iter().any(is_it) }
         })
     }
+}
+
+/// Whether each of `count` expected items fits a found item of its own: a bipartite matching, by augmenting paths.
+fn can_be_paired(count: usize, fits: &dyn Fn(usize, usize) -> bool) -> bool {
+    fn assign(
+        wanted: usize,
+        fits: &dyn Fn(usize, usize) -> bool,
+        owners: &mut [Option<usize>],
+        tried: &mut [bool],
+    ) -> bool {
+        let free = (0..owners.len()).find(|&item| {
+            fits(wanted, item)
+                && !std::mem::replace(&mut tried[item], true)
+                && owners[item].is_none_or(|owner| assign(owner, fits, owners, tried))
+        });
+        free.inspect(|&item| owners[item] = Some(wanted)).is_some()
+    }
+    let mut owners = vec![None; count];
+    (0..count).all(|wanted| assign(wanted, fits, &mut owners, &mut vec![false; count]))
 }
 
 struct Fields<'a> {
@@ -166,9 +195,24 @@ mod tests {
             (json!([1, 1]), json!([1, 2]), true, false, false),
             (json!([1, 1, 2]), json!([1, 2, 2]), true, true, false),
             (json!([1, 1, 2]), json!([1, 1, 2]), true, true, true),
+            (json!([1, 1, 2]), json!([1, 2, 2]), true, false, false),
+            (json!(["a*", "ab"]), json!(["ab", "ac"]), true, false, true),
         ] {
             let lists = Lists { complete, ordered };
             assert_eq!(matches_expected(&expected, &found, lists), matches, "{expected} {found} {lists:?}");
+        }
+    }
+
+    #[test]
+    fn optional_fields_are_compared_only_where_they_are_set() {
+        let expected = json!({"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "25%"}});
+        for (found, matches) in [
+            (json!({}), true),
+            (json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 3}}), true),
+            (json!({"type": "Recreate"}), false),
+            (json!({"rollingUpdate": {"maxUnavailable": 2}}), false),
+        ] {
+            assert_eq!(matches_expected(&set_fields(&expected, &found), &found, Lists::default()), matches, "{found}");
         }
     }
 

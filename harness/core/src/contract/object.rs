@@ -24,6 +24,9 @@ pub struct ObjectFields {
     /// Required fields whose lists must have no further elements.
     #[serde(default)]
     pub exactly: Value,
+    /// Fields that may be absent, and otherwise must have these values: for promises that rely on a default.
+    #[serde(default)]
+    pub if_set: Value,
     /// The elements of lists in `has` and `exactly` must appear in the given order.
     #[serde(default)]
     pub in_order: bool,
