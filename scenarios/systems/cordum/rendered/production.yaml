@@ -1639,6 +1639,7 @@
               }
             ],
             "readinessProbe": {
+              "failureThreshold": 5,
               "httpGet": {
                 "path": "/healthz",
                 "port": "monitor"

@@ -150,6 +150,8 @@ spec:
               port: monitor
             periodSeconds: 5
             timeoutSeconds: 3
+            # /healthz fails while any stream or consumer elects a leader, for up to 9 s each (finding 52).
+            failureThreshold: 5
           # Without quorum /healthz fails too, and a restart would only make that worse: this probe checks only the process.
           livenessProbe:
             httpGet:
