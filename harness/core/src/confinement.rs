@@ -93,11 +93,14 @@ fn compare_attempts(comparison: &mut Comparison, promised: &Security, container:
     let mut refused = |what: &str, instead: Option<PropertyValue>| {
         comparison.expect(format!("attempt of {container} to {what}"), PropertyValue::NotAllowed, instead);
     };
-    if promised.run_as_user.map_or(promised.run_as_non_root, |user| user != 0) {
+    let is_non_root = promised.run_as_user.map_or(promised.run_as_non_root, |user| user != 0);
+    if is_non_root {
         refused("become root", attempts.became_root.then_some(PropertyValue::Allowed));
     }
-    if !promised.drop_capabilities.is_empty() {
-        refused("gain a capability", names_of(attempts.capabilities & dropped_bits(promised)));
+    // Other users than root start without capabilities, so that gaining any is an escalation.
+    let forbidden = if is_non_root && !promised.allow_privilege_escalation { u64::MAX } else { dropped_bits(promised) };
+    if forbidden != 0 {
+        refused("gain a capability", names_of(attempts.capabilities & forbidden));
     }
     let Ok(files) = &attempts.files else { return };
     if promised.read_only_root {
@@ -140,7 +143,9 @@ fn compare_processes(comparison: &mut Comparison, promised: &Security, container
     }
     if !promised.allow_privilege_escalation {
         each("privilege escalation", PropertyValue::NotAllowed, &|process| {
-            (!process.no_new_privileges).then_some(PropertyValue::Allowed)
+            // Kubernetes documents `allowPrivilegeEscalation` as always true for a container with `CAP_SYS_ADMIN`.
+            let admin = names_of(process.capabilities & bits_of("SYS_ADMIN"));
+            (!process.no_new_privileges).then_some(PropertyValue::Allowed).or(admin)
         });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
@@ -329,6 +334,19 @@ mod tests {
             assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
+    }
+
+    #[test]
+    fn capabilities_count_as_privilege_escalation_even_if_none_is_dropped() {
+        let plain = promised("{name: plain, runAsNonRoot: true}");
+        let gained = PropertyDifference::new("attempt of db to gain a capability", NotAllowed, "NET_RAW");
+        assert_eq!(differences(&plain, attempted(false, 1 << 13, false, false)), [gained]);
+        let mut found = confined();
+        found.processes[0].capabilities = bits_of("NET_RAW");
+        assert_eq!(differences(&plain, found.clone()), [], "runtimes grant it by default");
+        found.processes[0].capabilities |= bits_of("SYS_ADMIN");
+        let expected = of_process(1, "privilege escalation of db", NotAllowed, "SYS_ADMIN".into());
+        assert_eq!(differences(&plain, found), [expected]);
     }
 
     #[test]
