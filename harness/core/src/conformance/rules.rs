@@ -44,8 +44,15 @@ fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
     };
     let allowed = &found["spec"][property];
     let replicas = context.manifests.workloads.iter().find(|it| it.name == promised.workload.value);
-    let pods = replicas.and_then(|workload| pods(allowed, workload.replicas())).or(allowed.as_u64());
-    comparison.expect(property, pods == Some(expected.into()), expected.to_string(), allowed.to_string());
+    let at_start = replicas.and_then(|workload| pods(allowed, workload.replicas())).or(allowed.as_u64());
+    comparison.expect(property, at_start == Some(expected.into()), expected.to_string(), allowed.to_string());
+    // A percentage allows more evictions once the workload has scaled up.
+    let scaler = context.deployment.autoscalers().find(|it| it.workload.value == promised.workload.value);
+    if let (Disruption::MaxUnavailable(_), Some(max)) = (promised.allows, scaler.and_then(|it| it.max))
+        && allowed.is_string()
+    {
+        comparison.number(format!("{property} at {max} replicas"), u64::from(expected), pods(allowed, max.into()));
+    }
     let mut selected = context.manifests.selected(namespace, &found["spec"]["selector"]);
     let is_selected = selected.any(|it| it.name == promised.workload.value);
     let selects = PropertyValue::PodsOf { workload: promised.workload.value.clone() };

@@ -109,6 +109,12 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "quota quota cordum-quota: pods is 500, promised 50",
         ),
         (
+            "PodDisruptionBudget/cordum-scheduler",
+            "/spec/maxUnavailable",
+            json!("50%"),
+            "budget.services disruption-budget cordum-scheduler: maxUnavailable at 10 replicas is 5, promised 1",
+        ),
+        (
             "PodDisruptionBudget/cordum-nats",
             "/spec/minAvailable",
             json!(1),
