@@ -49,6 +49,17 @@ impl Judge<'_> {
         Ok(())
     }
 
+    /// The live targets with their labels. `None` if no alert names a target, or if relabelings were left out: the
+    /// labels may then be wrong, and their monitor is not judged.
+    pub async fn labelled_targets(&self, prometheus: &Prometheus<'_>) -> Result<Option<Value>, Error> {
+        if !self.excuses.is_empty() || self.monitoring.alerts.iter().all(|alert| alert.target.is_none()) {
+            return Ok(None);
+        }
+        let look = || prometheus.get(Side::Live, "targets?state=active");
+        let seen = self.ctx.poll_until("the targets of Prometheus", SEEN_WITHIN, look).await;
+        seen.map(Some).map_err(|late| Error::harness(late.to_string()))
+    }
+
     /// Checks that target-down alerts fire while all targets are unreachable.
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
         for alert in self.monitoring.alerts.iter().filter(|alert| is_about_targets(&alert.expression)) {

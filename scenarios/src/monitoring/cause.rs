@@ -1,8 +1,11 @@
-//! Example series that trigger an alert: taken from the contract, or derived from an expression that compares one
-//! metric with a number.
+//! Example series that trigger an alert: taken from the contract, derived from an expression that compares one
+//! metric with a number, or built from the labels of live targets.
 
+use super::scrape::of_monitor;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
+use gauntlet_core::manifests::list;
+use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// A series with its healthy values and the values that trigger the alert.
@@ -30,6 +33,23 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     let example =
         |name: &String| Example { name: name.clone(), healthy: course(&healthy, name), cause: course(&cause, name) };
     Some(names.into_iter().map(example).collect())
+}
+
+/// The `up` series of the targets that Prometheus has `seen`: first only those of other monitors are down, and then only
+/// those of `monitor`. `None` if it has no targets.
+pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
+    let up = |target: &Value| {
+        let labels = target["labels"].as_object().into_iter().flatten();
+        let labels: Vec<String> = labels.map(|(name, value)| format!("{name}={value}")).collect();
+        format!("up{{{}}}", labels.join(","))
+    };
+    let own: BTreeSet<String> = of_monitor(seen, monitor).into_iter().map(up).collect();
+    let all: BTreeSet<String> = list(seen, "activeTargets").map(up).collect();
+    let example = |name: String| {
+        let (healthy, cause) = if own.contains(&name) { (1.0, 0.0) } else { (0.0, 1.0) };
+        Example { name, healthy: Course::constant(healthy), cause: Course::constant(cause) }
+    };
+    (!own.is_empty()).then(|| all.into_iter().map(example).collect())
 }
 
 fn derived(expression: &str) -> Option<Example> {
@@ -242,6 +262,21 @@ mod tests {
     }
 
     #[test]
+    fn a_monitor_loses_its_targets_after_the_others_have_recovered() {
+        let target =
+            |pool: &str, service: &str| serde_json::json!({"scrapePool": pool, "labels": {"service": service}});
+        let seen = serde_json::json!({"activeTargets": [target("web/0", "a"), target("db/1", "b")]});
+        let example = |name: &str, healthy, cause| Example {
+            name: name.to_owned(),
+            healthy: Course::constant(healthy),
+            cause: Course::constant(cause),
+        };
+        let expected = vec![example(r#"up{service="a"}"#, 1.0, 0.0), example(r#"up{service="b"}"#, 0.0, 1.0)];
+        assert_eq!(loss_of("web", &seen), Some(expected));
+        assert_eq!(loss_of("queue", &seen), None);
+    }
+
+    #[test]
     fn series_of_the_contract_come_first_and_are_absent_where_it_has_none() {
         let series = |text: &str| Series::try_from(text.to_owned()).unwrap();
         let alert = Alert {
@@ -249,6 +284,7 @@ mod tests {
             expression: "busy > 1 unless paused".into(),
             severity: "warning".into(),
             lasting: gauntlet_core::duration::HumanDuration::from_secs(60),
+            target: None,
             fires_when: vec![series("busy 2")],
             silent_when: vec![series("busy 2"), series("paused 1")],
         };

@@ -43,6 +43,11 @@ impl Excuses {
         Self { left_out, recorded: all.filter_map(recorded).collect() }
     }
 
+    /// Whether every relabeling was applied.
+    pub fn is_empty(&self) -> bool {
+        self.left_out.is_empty()
+    }
+
     /// The result of a failed check: broken, or not judged if a left-out relabeling may be the cause.
     pub fn judge(&self, check: &Check, failure: Failure<'_>, finding: Finding) -> CheckResult {
         let causes: Vec<&LeftOut> = self.left_out.iter().filter(|it| self.may_cause(&it.changes, failure)).collect();

@@ -92,9 +92,11 @@ impl Scenario for MonitoringScrape {
         if let Some(fleet) = fleet {
             fleet.finish().await?;
         }
+        let seen = judge.labelled_targets(&prometheus).await?;
         prometheus.remove().await?;
         for alert in &monitoring.alerts {
-            ctx.record(waits::judge(&judge.check(names::ALERT_WAITS, &alert.name), alert, &rules).await?);
+            let check = judge.check(names::ALERT_WAITS, &alert.name);
+            ctx.record(waits::judge(&check, alert, &rules, seen.as_ref()).await?);
         }
         Ok(())
     }
@@ -253,7 +255,7 @@ fn is_of(series: &str, metric: &str) -> bool {
 }
 
 /// The active targets of a monitor.
-fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
+pub(super) fn of_monitor<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
     let is_of_monitor = |target: &&Value| {
         let pool = target["scrapePool"].as_str().unwrap_or_default();
         pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)

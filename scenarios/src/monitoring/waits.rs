@@ -1,7 +1,7 @@
 //! Checks an alert's `for` duration: `promtool` replays its cause in simulated time against the deployed rules. It
 //! needs no cluster, so it runs on this machine.
 
-use super::cause::{Example, examples};
+use super::cause::{Example, examples, loss_of};
 use gauntlet_cluster::host::programs;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::Course;
@@ -32,12 +32,13 @@ const SILENT: &str = "# silent while all is well";
 const WAITS: &str = "# waits";
 const FIRES: &str = "# fires";
 
-/// Judges one alert with the rules of the deployment.
+/// Judges one alert with the rules of the deployment. `targets` are those of a running Prometheus, if known.
 ///
 /// # Errors
 /// The files for `promtool` cannot be written, or it does not start or exit.
-pub async fn judge(check: &Check, alert: &Alert, rules: &Value) -> Result<CheckResult, Error> {
-    let Some(examples) = examples(alert) else {
+pub async fn judge(check: &Check, alert: &Alert, rules: &Value, targets: Option<&Value>) -> Result<CheckResult, Error> {
+    let lost = alert.target.as_ref().and_then(|monitor| loss_of(monitor.as_str(), targets?));
+    let Some(examples) = lost.or_else(|| examples(alert)) else {
         return Ok(check.unknown(Finding::not_observed(NotObserved::UnknownCause)));
     };
     let Some(promtool) = programs::find("promtool") else {
@@ -176,6 +177,7 @@ mod tests {
             expression: expression.to_owned(),
             severity: "critical".to_owned(),
             lasting: HumanDuration::from_secs(lasting),
+            target: None,
             fires_when: vec![],
             silent_when: vec![],
         }

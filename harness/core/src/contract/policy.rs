@@ -200,6 +200,9 @@ pub struct Alert {
     pub severity: String,
     #[serde(rename = "for")]
     pub lasting: HumanDuration,
+    /// The scrape target whose loss it reports. It must stay silent while only other targets are down.
+    #[serde(default)]
+    pub target: Option<Ref>,
     /// Series under which it has to fire. They follow from the expression where it compares one metric with a number.
     #[serde(default)]
     pub fires_when: Vec<Series>,

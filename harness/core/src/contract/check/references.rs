@@ -14,6 +14,7 @@ pub(super) fn check(findings: &mut Findings<'_>) {
     programs(findings);
     namespaces_and_prerequisites(findings);
     workloads(findings);
+    scrape_targets(findings);
     stores(findings);
     secrets(findings);
 }
@@ -233,6 +234,14 @@ fn workloads(findings: &mut Findings<'_>) {
     }
     for party in c.network.iter().flat_map(|n| n.rules()).flat_map(|rule| rule.from.iter().chain(&rule.to)) {
         findings.known("workload or peer", party, &parties);
+    }
+}
+
+fn scrape_targets(findings: &mut Findings<'_>) {
+    let Some(monitoring) = &findings.contract.monitoring else { return };
+    let known: Vec<&str> = monitoring.targets.iter().map(|target| target.name.as_str()).collect();
+    for target in monitoring.alerts.iter().filter_map(|alert| alert.target.as_ref()) {
+        findings.known("scrape target", target, &known);
     }
 }
 
