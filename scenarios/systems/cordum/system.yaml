@@ -1059,7 +1059,11 @@ objects:
       spec:
         template:
           spec:
-            containers: [{volumeMounts: [{name: pools, mountPath: /etc/cordum/pools.yaml}, {name: timeouts, mountPath: /etc/cordum/timeouts.yaml}]}]
+            # Without `subPath`, the listed path would be a directory.
+            containers:
+              - volumeMounts:
+                  - {name: pools, mountPath: /etc/cordum/pools.yaml, subPath: "*.yaml"}
+                  - {name: timeouts, mountPath: /etc/cordum/timeouts.yaml, subPath: "*.yaml"}
             volumes: [{name: pools, configMap: {name: cordum-pools}}, {name: timeouts, configMap: {name: cordum-timeouts}}]
     promise: settings
     overlays: [base, local, production]
@@ -1116,8 +1120,8 @@ objects:
       spec:
         template:
           spec:
-            containers: [{volumeMounts: [{mountPath: /etc/cordum/safety.yaml}]}]
-            volumes: [{configMap: {name: cordum-safety}}]
+            containers: [{volumeMounts: [{name: safety, mountPath: /etc/cordum/safety.yaml, subPath: "*.yaml"}]}]
+            volumes: [{name: safety, configMap: {name: cordum-safety}}]
     promise: settings
     overlays: [base, local, production]
   - kind: Deployment
@@ -1276,10 +1280,10 @@ monitoring:
     - {name: cordum-nats-monitor, workload: cordum-nats, portName: monitor, port: 8222, path: /metrics, interval: 30s}
     - {name: cordum-redis, workload: cordum-redis, portName: metrics, port: 9121, path: /metrics, interval: 30s}
   alerts:
-    - {name: CordumGatewayDown, expression: 'sum(up{service="cordum-api-gateway"}) == 0', severity: critical, for: 5m}
-    - {name: CordumSchedulerDown, expression: 'sum(up{service="cordum-scheduler"}) == 0', severity: critical, for: 5m}
-    - {name: CordumNATSDown, expression: 'sum(up{service="cordum-nats-monitor"}) == 0', severity: critical, for: 5m}
-    - {name: CordumRedisDown, expression: 'sum(up{service="cordum-redis"}) == 0', severity: critical, for: 5m}
+    - {name: CordumGatewayDown, expression: 'sum(up{service="cordum-api-gateway"}) == 0', severity: critical, for: 5m, target: cordum-api-gateway}
+    - {name: CordumSchedulerDown, expression: 'sum(up{service="cordum-scheduler"}) == 0', severity: critical, for: 5m, target: cordum-scheduler}
+    - {name: CordumNATSDown, expression: 'sum(up{service="cordum-nats-monitor"}) == 0', severity: critical, for: 5m, target: cordum-nats-monitor}
+    - {name: CordumRedisDown, expression: 'sum(up{service="cordum-redis"}) == 0', severity: critical, for: 5m, target: cordum-redis}
   metrics:
     - {name: cordum_jobs_dispatched_total, workload: cordum-scheduler}
     - {name: cordum_jobs_duration_seconds, workload: cordum-scheduler}
