@@ -257,20 +257,29 @@ impl RunModel {
         caveats
     }
 
-    /// The distinct reasons why checks were not judged.
+    /// The distinct reasons why checks were not judged, each with its promise.
     fn not_judged(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        checks.filter(|result| result.outcome == Outcome::NotJudged).map(text::check::detail).collect()
+        let reason = |result: &CheckResult| match result.check.promise.as_str() {
+            "" => text::check::detail(result),
+            promise => format!("{} ({promise})", text::check::detail(result)),
+        };
+        checks.filter(|result| result.outcome == Outcome::NotJudged).map(reason).collect()
     }
 
     /// Why a failure is accepted. `None` for every other result.
     pub fn why_accepted(&self, result: &CheckResult) -> Option<String> {
+        Some(format!("accepted: {}", self.acceptance(result)?))
+    }
+
+    /// The reason, link and end date with which a failure is accepted.
+    fn acceptance(&self, result: &CheckResult) -> Option<String> {
         let mut entries = self.header.iter().flat_map(|header| &header.accepted);
         let entry = entries.find(|accepted| accepted.covers(&result.check));
         let entry = entry.filter(|_| result.outcome == Outcome::Accepted)?;
         let until = entry.until.as_ref().map(|until| format!("until {until}"));
         let parts = [Some(entry.reason.clone()), entry.link.clone(), until];
-        Some(format!("accepted: {}", parts.into_iter().flatten().collect::<Vec<String>>().join(", ")))
+        Some(parts.into_iter().flatten().collect::<Vec<String>>().join(", "))
     }
 
     /// Whether an accepted failure was checked and all of its checks held.
@@ -322,6 +331,14 @@ impl ScenarioOutcome {
     pub fn accepted(&self, run: &RunModel) -> Vec<String> {
         let checks = self.observations.checks.iter();
         checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_accepted(result)?))).collect()
+    }
+
+    /// Each promise with accepted failures and the reason, without what was seen.
+    pub fn acceptances(&self, run: &RunModel) -> BTreeSet<String> {
+        let line = |result: &CheckResult| {
+            Some(format!("accepted failure ({}): {}", result.check.promise, run.acceptance(result)?))
+        };
+        self.observations.checks.iter().filter_map(line).collect()
     }
 
     /// Lines for unconfirmed promises: details of checks that appear not to hold, and a count of the rest.

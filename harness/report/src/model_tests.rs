@@ -142,7 +142,7 @@ fn a_reason_for_not_judging_is_reported_once() {
     let run = RunModel::of(&[header(&["a"]), finished("a", seen.judge(), seen)].map(|event| Record::new(0, event)));
     assert_eq!(
         (run.count("passed"), run.caveats()),
-        (1, vec!["not judged: Service web sends to port 8081".to_owned()])
+        (1, vec!["not judged: Service web sends to port 8081 (p)".to_owned()])
     );
 }
 
@@ -223,6 +223,8 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
     let (broken, held, folder) = (run(Outcome::Broken), run(Outcome::Held), std::path::Path::new("r"));
     assert_eq!((broken.count("passed"), broken.caveats()), (1, vec![]));
     assert_eq!(held.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
+    let table = crate::table::render(&broken, folder, false);
+    assert!(table.contains("  accepted failure (redis.failover): the new release is late, "), "{table}");
     for report in [
         crate::table::render(&broken, folder, false),
         crate::markdown::render(&broken),

@@ -6,7 +6,7 @@ use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{reads_as_zero, with_limit};
-use crate::text::words::shortened;
+use crate::text::words::{plural, shortened};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Metric, Verdict, names};
@@ -122,13 +122,13 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
     let metrics = metrics(outcome, WIDTH.saturating_sub(start(&word).chars().count()));
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
     let _ = writeln!(text, "{}", (start(&word) + &metrics).trim_end());
-    let reasons = outcome.reasons(run).into_iter().chain(outcome.accepted(run)).chain(outcome.unconfirmed());
+    let reasons = outcome.reasons(run).into_iter().chain(outcome.acceptances(run)).chain(outcome.unconfirmed());
     let reasons: Vec<String> = reasons.flat_map(|reason| lines(&reason)).flat_map(|line| wrapped(&line, 6)).collect();
     for reason in reasons.iter().take(REASONS) {
         let _ = writeln!(text, "      {reason}");
     }
     if reasons.len() > REASONS {
-        let _ = writeln!(text, "      and {} more lines on the page", reasons.len() - REASONS);
+        let _ = writeln!(text, "      and {} on the page", plural(reasons.len() - REASONS, "more line"));
     }
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         if let Some(folder) = &outcome.diagnostics {

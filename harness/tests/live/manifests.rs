@@ -192,7 +192,7 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
     let run = ["run", "shop.yaml", "--only", "deployment.manifests"];
     assert_says(&place.gauntlet(&run), 1, &["1 failed", "kubernetes.drains"]);
     let accepted = place.gauntlet(&[&run[..], &["--accept", "kubernetes.drains=drained by hand"]].concat());
-    assert_says(&accepted, 0, &["1 passed (manifests only)", "accepted failure", "accepted: drained by hand"]);
+    assert_says(&accepted, 0, &["1 passed (manifests only)", "accepted failure", "): drained by hand"]);
     // Accepting a different promise has no effect.
     let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
     assert_says(&other, 1, &["1 failed"]);

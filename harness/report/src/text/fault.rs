@@ -55,7 +55,9 @@ pub fn fault(description: &FaultDescription) -> String {
         }
         D::Upgrade { workloads } => format!("roll out the release of {}", workloads.join(", ")),
         D::Commands { headings } => format!("run the documented commands of {}", headings.join(", ")),
-        D::LoadPods { workload, percent } => format!("let pods of {workload} use {percent} % of their CPU requests"),
+        D::LoadPods { workload, percent } => {
+            format!("simulate that pods of {workload} use {percent} % of their CPU requests")
+        }
         D::Recorded(text) => text.clone(),
     }
 }
