@@ -2,7 +2,7 @@
 //! restarted.
 
 use super::members::Members;
-use super::peers::NatsStatus;
+use super::peers::{CaughtUp, NatsStatus};
 use super::{AT_WORK_WITHIN, JetStream};
 use crate::running::{self, Running};
 use crate::workload::checks::{self, Allowance, Served};
@@ -13,6 +13,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::history::OperationGroup;
 use gauntlet_core::{Error, Finding, Metric, Situation, Subject, names};
 use gauntlet_engine::ScenarioContext;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// A period in which clients should be served, in microseconds since 1970.
@@ -53,7 +54,7 @@ pub(super) async fn ask(jetstream: JetStream<'_>, fleet: &Fleet<'_>) -> Result<N
     fleet.ask(jetstream.name(), "peers").await.and_then(|text| NatsStatus::parse(&text))
 }
 
-/// Waits until every stream and consumer has a live leader that reports all replicas as current.
+/// Waits until every stream and consumer has a live leader and all replicas have caught up.
 async fn await_current(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -62,8 +63,10 @@ async fn await_current(
 ) -> Result<NatsStatus, TimedOut<String>> {
     let own = fleet.stream();
     let streams: Vec<&str> = jetstream.streams.iter().map(String::as_str).chain([own.as_str()]).collect();
+    let caught_up = Mutex::new(CaughtUp::default());
     let look = async || {
-        let answer = ask(jetstream, fleet).await?;
+        let mut answer = ask(jetstream, fleet).await?;
+        caught_up.lock().unwrap_or_else(PoisonError::into_inner).apply(&mut answer);
         let lacking = answer.not_current(&streams);
         if lacking.is_empty() { Ok(answer) } else { Err(lacking.join("; ")) }
     };

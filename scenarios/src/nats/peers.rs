@@ -2,7 +2,10 @@
 
 use gauntlet_core::finding::NameNotCovered;
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight; lags of 1 and 2 are usual.
+const IN_FLIGHT: u64 = 8;
 
 /// The members with their server names, and every stream as its leader reports it.
 #[derive(Debug, Clone, Deserialize)]
@@ -120,6 +123,32 @@ impl Stream {
     }
 }
 
+/// The followers that were current at some time during one wait, by stream, consumer and server. Under load each falls
+/// behind by the writes in flight, so that all of them are rarely current at once.
+#[derive(Debug, Default)]
+pub struct CaughtUp(BTreeSet<(String, Option<String>, String)>);
+
+impl CaughtUp {
+    /// Marks followers as current that have caught up before, and have lacked only writes in flight since.
+    pub fn apply(&mut self, status: &mut NatsStatus) {
+        let before = std::mem::take(&mut self.0);
+        for stream in &mut status.streams {
+            let of_consumers = stream.consumers.iter_mut().map(|it| (Some(it.name.clone()), &mut it.group));
+            for (consumer, group) in of_consumers.chain([(None, &mut stream.group)]) {
+                for peer in group.iter_mut().flat_map(|group| &mut group.followers) {
+                    let key = (stream.name.clone(), consumer.clone(), peer.name.clone());
+                    if before.contains(&key) && (1..=IN_FLIGHT).contains(&peer.lag) {
+                        (peer.current, peer.lag) = (true, 0);
+                    }
+                    if !peer.is_behind() {
+                        self.0.insert(key);
+                    }
+                }
+            }
+        }
+    }
+}
+
 /// The first label of a host name, which is the pod name in a StatefulSet.
 pub fn label(host: &str) -> &str {
     host.split('.').next().unwrap_or_default()
@@ -135,8 +164,7 @@ fn lacking(name: &str, group: Option<&Group>, error: Option<&str>, replicas: u32
     if group.leader.as_deref().is_none_or(str::is_empty) {
         return Some(format!("{name} has no leader"));
     }
-    let is_behind = |peer: &&Peer| !peer.current || peer.offline || peer.lag > 0;
-    let behind: Vec<String> = group.followers.iter().filter(is_behind).map(Peer::describe).collect();
+    let behind: Vec<String> = group.followers.iter().filter(|peer| peer.is_behind()).map(Peer::describe).collect();
     if !behind.is_empty() {
         return Some(format!("{name}: {}", behind.join(", ")));
     }
@@ -145,6 +173,10 @@ fn lacking(name: &str, group: Option<&Group>, error: Option<&str>, replicas: u32
 }
 
 impl Peer {
+    fn is_behind(&self) -> bool {
+        !self.current || self.offline || self.lag > 0
+    }
+
     fn describe(&self) -> String {
         let state = if self.offline { "offline" } else { "not current" };
         format!("{} is {state} (lag {})", self.name, self.lag)
@@ -194,6 +226,29 @@ mod tests {
         ] {
             let found = answer(leader, &followers, &consumer).not_current(&["S"]);
             assert_eq!(found.first().map(String::as_str), expected);
+        }
+    }
+
+    #[test]
+    fn a_follower_that_has_caught_up_may_lack_writes_in_flight() {
+        let lags = |lag| follower("c", false, false, lag);
+        for (polls, is_current) in [
+            (vec![fine("c"), lags(2), lags(1)], true),
+            (vec![lags(1), lags(1)], false),
+            (vec![fine("c"), lags(90)], false),
+            (vec![fine("c"), lags(90), lags(1)], false),
+            (vec![fine("c"), follower("c", false, true, 1)], false),
+            // The leader has not heard from it.
+            (vec![fine("c"), lags(0)], false),
+        ] {
+            let (mut caught_up, mut lacking) = (CaughtUp::default(), vec![]);
+            for peer in &polls {
+                // The same server is current in another group, which must not count.
+                let mut status = answer(Some("a"), &[fine("b"), peer.clone()], &[fine("c")]);
+                caught_up.apply(&mut status);
+                lacking = status.not_current(&["S"]);
+            }
+            assert_eq!(lacking.is_empty(), is_current, "{polls:?}");
         }
     }
 
