@@ -3,19 +3,23 @@
 
 use super::pressure::{Pressure, Readings};
 use gauntlet_core::finding::{Allowed, StartupCause};
-use gauntlet_core::{CheckResult, Finding, Outcome};
+use gauntlet_core::{CheckResult, Finding, Outcome, names};
 
-/// A limit exceeded by more than this factor counts as broken on any machine.
+/// A limit exceeded by more than this factor counts as broken, unless the pressure was extreme and sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
 /// A start that fails sooner has failed on any machine: programs and probes wait about this long for dependencies, and
 /// every machine is busy while all pods start.
 const SLOW_START_US: u64 = 60_000_000;
 
+/// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
+const SUSTAINED_US: u64 = 60_000_000;
+
 /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
-/// failed, no pod was ready or a wait timed out under extreme CPU pressure.
+/// failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained, also if
+/// pods were unhealthy or clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
-    let pressure = excuse(&result, readings, now_us);
+    let pressure = excuse(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
     excused(result, pressure)
 }
 
@@ -58,6 +62,20 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
             readings.during(from_us, to_us).filter(Pressure::is_overload)
         }
     }
+}
+
+/// The sustained extreme pressure under which pods or stores were unavailable. It never explains lost or wrong data.
+fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
+    let at_us = result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000);
+    let (to_us, lasted_us) = match result.finding {
+        _ if !result.is_broken() => return None,
+        Finding::Unavailable { us, limit_us, .. } => (at_us.saturating_sub(limit_us) + us, us),
+        Finding::NoLongerReady { .. } | Finding::LivenessFails { .. } => (at_us, 0),
+        _ if [names::NO_REPEATED_WARNINGS, names::SLOTS_SERVED].contains(&result.check.id.name()) => (at_us, 0),
+        _ => return None,
+    };
+    let from_us = to_us.checked_sub(lasted_us.max(SUSTAINED_US)).filter(|from_us| readings.began_by(*from_us))?;
+    readings.during(from_us, to_us).filter(Pressure::explains_any_delay)
 }
 
 /// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
@@ -104,6 +122,29 @@ mod tests {
             let result = Check::new("a.b", "workload-starts", "p").broken(finding);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
             assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);
+        }
+    }
+
+    #[test]
+    fn a_minute_of_extreme_pressure_explains_unavailability_but_no_loss() {
+        let unready = || Finding::NoLongerReady { pods: vec!["db-0".into()] };
+        let away = || Finding::Unavailable { client: "db".into(), group: None, us: 55_000_000, limit_us: 5_000_000 };
+        let mistakes = || Finding::Mistakes { messages: Default::default() };
+        let lost =
+            Finding::Losses { lost: 1, acknowledged: 9, allowed: Allowed::Count(0), examples: Default::default() };
+        for (name, finding, second, runnable, expected) in [
+            (names::STAYS_READY, unready(), 60, 80, Outcome::Unknown),
+            (names::STAYS_READY, unready(), 60, 20, Outcome::Broken),
+            (names::STAYS_READY, unready(), 30, 80, Outcome::Broken),
+            (names::UNAVAILABILITY, away(), 10, 80, Outcome::Unknown),
+            (names::UNAVAILABILITY, away(), 10, 20, Outcome::Broken),
+            (names::NO_REPEATED_WARNINGS, mistakes(), 60, 80, Outcome::Unknown),
+            (names::FIELDS, mistakes(), 60, 80, Outcome::Broken),
+            ("writes", lost, 60, 80, Outcome::Broken),
+        ] {
+            let result = Check::new("a.b", name, "p").broken(finding).at(second * 1000);
+            let result = unless_overloaded(result, &readings(runnable), 60_000_000);
+            assert_eq!(result.outcome, expected, "{name} {second} {runnable}");
         }
     }
 

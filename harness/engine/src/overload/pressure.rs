@@ -94,6 +94,11 @@ impl Readings {
         self.0.push(reading);
     }
 
+    /// Whether sampling had begun by this time, in microseconds since 1970.
+    pub fn began_by(&self, at_us: u64) -> bool {
+        self.0.first().is_some_and(|first| first.at_us <= at_us)
+    }
+
     /// The pressure between these times, in microseconds since 1970, or in the last ten seconds before `to_us` where that is longer. `None`
     /// where too little of it was measured.
     pub fn during(&self, from_us: u64, to_us: u64) -> Option<Pressure> {
