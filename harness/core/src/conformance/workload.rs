@@ -275,12 +275,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
         }
-        for capability in &promised.drop_capabilities {
-            let mut dropped = list(&container["securityContext"]["capabilities"], "drop").filter_map(Value::as_str);
-            let is_dropped = dropped.any(|it| it == capability || it == "ALL");
-            let property = format!("capability {capability} of {name}");
-            comparison.expect(property, is_dropped, PropertyValue::NotAllowed, PropertyValue::Allowed);
-        }
+        of_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
     }
     if let Some(group) = promised.fs_group {
         let found = of_pod["fsGroup"].as_i64();
@@ -291,6 +286,25 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Found<'_
     }
     of_account(&mut comparison, context, promised, found);
     comparison
+}
+
+/// Compares the capabilities that a container drops and adds. A cluster may withhold added ones, so that its running
+/// pods do not show them.
+fn of_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
+    let listed = |key| list(found, key).filter_map(Value::as_str);
+    let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
+    let mut forbid = |capability: &str, is_absent: bool| {
+        let property = format!("capability {capability} of {container}");
+        comparison.expect(property, is_absent, PropertyValue::NotAllowed, PropertyValue::Allowed);
+    };
+    for capability in promised.drop_capabilities.iter().map(String::as_str) {
+        forbid(capability, has("drop", capability));
+        listed("add").filter(|added| [*added, "ALL"].contains(&capability)).for_each(|added| forbid(added, false));
+    }
+    // Kubernetes documents `allowPrivilegeEscalation` as always true for a container with this capability.
+    if !promised.allow_privilege_escalation && has("add", "SYS_ADMIN") {
+        forbid("SYS_ADMIN", false);
+    }
 }
 
 /// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
@@ -310,4 +324,31 @@ fn of_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Sec
 
 fn mounted(is_mounted: bool) -> PropertyValue {
     if is_mounted { PropertyValue::Mounted { path: None } } else { PropertyValue::NotMounted }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn added_capabilities_must_not_undo_a_promise() {
+        for (promise, found, holds) in [
+            ("", json!({"add": ["NET_RAW"]}), true),
+            ("", json!({"add": ["SYS_ADMIN"]}), false),
+            ("", json!({"add": ["ALL"]}), false),
+            ("allowPrivilegeEscalation: true", json!({"add": ["SYS_ADMIN"]}), true),
+            ("dropCapabilities: [ALL]", json!({"drop": ["ALL"]}), true),
+            ("dropCapabilities: [ALL]", json!({"drop": ["NET_RAW"]}), false),
+            ("dropCapabilities: [ALL]", json!({"drop": ["ALL"], "add": ["SYS_TIME"]}), false),
+            ("dropCapabilities: [NET_RAW]", json!({"drop": ["ALL"], "add": ["CHOWN"]}), true),
+            ("dropCapabilities: [NET_RAW]", json!({"drop": ["ALL"], "add": ["NET_RAW"]}), false),
+        ] {
+            let promised =
+                crate::yaml::parse("system.yaml", &format!("name: a\nrunAsNonRoot: true\n{promise}")).unwrap();
+            let mut comparison = Comparison::default();
+            of_capabilities(&mut comparison, &promised, "web", &found);
+            assert_eq!(comparison.differences.is_empty(), holds, "{promise} {found}");
+        }
+    }
 }

@@ -5,7 +5,7 @@ metadata:
   name: gateway-adds-sys-admin
   annotations:
     gauntlet.test/breaks: security.hardened
-    gauntlet.test/check: security.pods/confinement
+    gauntlet.test/check: deployment.conformance/security
 resources:
   - ../../../deploy/k8s/production
 patches:
