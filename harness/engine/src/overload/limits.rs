@@ -17,7 +17,7 @@ const SUSTAINED_US: u64 = 60_000_000;
 
 /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
 /// failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained, also if
-/// pods were unhealthy or clients were not served for any length of time.
+/// clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let pressure = excuse(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
     excused(result, pressure)
@@ -30,6 +30,17 @@ pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us
         if matches!(**cause, StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
     excused(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
+}
+
+/// Changes a broken result about failed probes or restarts to unknown if it follows sustained extreme pressure.
+pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
+    let at_us = moment_us(&result, now_us);
+    excused(result, sustained(readings, at_us, at_us))
+}
+
+/// Results without a moment are recorded as soon as they are seen.
+fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
+    result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
 
 fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
@@ -45,8 +56,7 @@ fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
 }
 
 fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
-    // Results without a moment are recorded as soon as they are seen.
-    let at_us = result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000);
+    let at_us = moment_us(result, now_us);
     match result.finding {
         // The moment is when the timeout expired. How much longer it would have taken is unknown.
         Finding::TimedOut { after_us, limit_us, .. } if result.is_broken() => {
@@ -64,18 +74,26 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
     }
 }
 
-/// The sustained extreme pressure under which pods or stores were unavailable. It never explains lost or wrong data.
+/// The sustained extreme pressure under which a store or Service was unavailable. It never explains lost or wrong data.
 fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
-    let at_us = result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000);
-    let (to_us, lasted_us) = match result.finding {
-        _ if !result.is_broken() => return None,
-        Finding::Unavailable { us, limit_us, .. } => (at_us.saturating_sub(limit_us) + us, us),
-        Finding::NoLongerReady { .. } | Finding::LivenessFails { .. } => (at_us, 0),
-        _ if [names::NO_REPEATED_WARNINGS, names::SLOTS_SERVED].contains(&result.check.id.name()) => (at_us, 0),
-        _ => return None,
-    };
-    let from_us = to_us.checked_sub(lasted_us.max(SUSTAINED_US)).filter(|from_us| readings.began_by(*from_us))?;
-    readings.during(from_us, to_us).filter(Pressure::explains_any_delay)
+    let at_us = moment_us(result, now_us);
+    match result.finding {
+        _ if !result.is_broken() => None,
+        Finding::Unavailable { us, limit_us, .. } => {
+            let from_us = at_us.saturating_sub(limit_us);
+            // Pressure that begins after the limit was exceeded explains nothing.
+            readings.during(from_us, at_us).filter(Pressure::is_overload)?;
+            sustained(readings, from_us, from_us + us)
+        }
+        _ if result.check.id.name() == names::SLOTS_SERVED => sustained(readings, at_us, at_us),
+        _ => None,
+    }
+}
+
+/// The pressure in this interval, extended backwards to [`SUSTAINED_US`], if it was extreme.
+fn sustained(readings: &Readings, from_us: u64, to_us: u64) -> Option<Pressure> {
+    let from_us = from_us.min(to_us.checked_sub(SUSTAINED_US)?);
+    readings.during(from_us, to_us).filter(|pressure| readings.began_by(from_us) && pressure.explains_any_delay())
 }
 
 /// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
@@ -102,7 +120,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::readings;
+    use super::super::tests::{readings, readings_from};
     use super::*;
     use gauntlet_core::Check;
 
@@ -127,24 +145,29 @@ mod tests {
 
     #[test]
     fn a_minute_of_extreme_pressure_explains_unavailability_but_no_loss() {
-        let unready = || Finding::NoLongerReady { pods: vec!["db-0".into()] };
         let away = || Finding::Unavailable { client: "db".into(), group: None, us: 55_000_000, limit_us: 5_000_000 };
-        let mistakes = || Finding::Mistakes { messages: Default::default() };
         let lost =
             Finding::Losses { lost: 1, acknowledged: 9, allowed: Allowed::Count(0), examples: Default::default() };
-        for (name, finding, second, runnable, expected) in [
-            (names::STAYS_READY, unready(), 60, 80, Outcome::Unknown),
-            (names::STAYS_READY, unready(), 60, 20, Outcome::Broken),
-            (names::STAYS_READY, unready(), 30, 80, Outcome::Broken),
-            (names::UNAVAILABILITY, away(), 10, 80, Outcome::Unknown),
-            (names::UNAVAILABILITY, away(), 10, 20, Outcome::Broken),
-            (names::NO_REPEATED_WARNINGS, mistakes(), 60, 80, Outcome::Unknown),
-            (names::FIELDS, mistakes(), 60, 80, Outcome::Broken),
-            ("writes", lost, 60, 80, Outcome::Broken),
+        for (finding, busy_from, runnable, expected) in [
+            (away(), 0, 80, Outcome::Unknown),
+            (away(), 0, 20, Outcome::Broken),
+            (away(), 15, 80, Outcome::Broken),
+            (lost, 0, 80, Outcome::Broken),
         ] {
-            let result = Check::new("a.b", name, "p").broken(finding).at(second * 1000);
-            let result = unless_overloaded(result, &readings(runnable), 60_000_000);
-            assert_eq!(result.outcome, expected, "{name} {second} {runnable}");
+            let result = Check::new("a.b", "c", "p").broken(finding).at(10_000);
+            let result = unless_overloaded(result, &readings_from(busy_from, runnable), 60_000_000);
+            assert_eq!(result.outcome, expected, "{busy_from} {runnable}");
+        }
+    }
+
+    #[test]
+    fn unhealthy_pods_are_unknown_only_after_a_minute_of_extreme_pressure() {
+        for (second, runnable, expected) in
+            [(60, 80, Outcome::Unknown), (60, 20, Outcome::Broken), (30, 80, Outcome::Broken)]
+        {
+            let result = Check::new("a.b", "c", "p").broken(Finding::NoLongerReady { pods: vec!["db-0".into()] });
+            let result = unless_pods_starved(result, &readings(runnable), second * 1_000_000);
+            assert_eq!(result.outcome, expected, "{second} {runnable}");
         }
     }
 

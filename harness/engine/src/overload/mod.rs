@@ -53,6 +53,10 @@ impl Processors {
         limits::unless_start_overloaded(result, &readings, self.begun.as_microsecond().unsigned_abs(), now_us())
     }
 
+    fn unless_pods_starved(&self, result: CheckResult) -> CheckResult {
+        limits::unless_pods_starved(result, &self.readings.lock().unwrap_or_else(PoisonError::into_inner), now_us())
+    }
+
     /// A finding that attributes these pods' unreadiness or restarts since `since` to CPU overload. `None` if anything
     /// other than timeouts is wrong, or the machine was not that busy.
     pub async fn why_late(
@@ -111,7 +115,7 @@ fn why_late(
 
 impl ScenarioContext {
     /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
-    /// machine since the scenario began.
+    /// machine since the scenario began, or after a minute of extreme pressure.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,
@@ -130,7 +134,7 @@ impl ScenarioContext {
         }
         match self.processors.why_late(self.access(), namespace, &present, self.begun).await {
             Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
-            None => result,
+            None => self.processors.unless_pods_starved(result),
         }
     }
 }
@@ -159,9 +163,15 @@ mod tests {
 
     /// A minute on two processors.
     pub fn readings(runnable: u64) -> Readings {
+        readings_from(0, runnable)
+    }
+
+    /// The same, with only one runnable task before the second `busy_from`.
+    pub fn readings_from(busy_from: u64, runnable: u64) -> Readings {
         let mut readings = Readings::default();
         for second in 0..=60 {
             let (at_us, ticks) = (second * 1_000_000, second * 200);
+            let runnable = if second < busy_from { 1 } else { runnable };
             readings.add(Reading { at_us, waited_us: at_us, ticks, stolen: 0, runnable, processors: 2 });
         }
         readings
