@@ -4,8 +4,9 @@
 use super::excuses::{Excuses, Failure};
 use super::prometheus::{Prometheus, Side};
 use super::scrape::{Judge, SEEN_WITHIN};
+use super::waits;
 use gauntlet_cluster::poll::TimedOut;
-use gauntlet_core::contract::policy::Alert;
+use gauntlet_core::contract::policy::{Alert, words};
 use gauntlet_core::finding::{AlertState, NotObserved};
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Error, Finding, names};
@@ -49,10 +50,9 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// The live targets with their labels. `None` if no alert names a target, or if relabelings were left out: the
-    /// labels may then be wrong, and their monitor is not judged.
+    /// The live targets with their labels. `None` if no alert names a target.
     pub async fn labelled_targets(&self, prometheus: &Prometheus<'_>) -> Result<Option<Value>, Error> {
-        if !self.excuses.is_empty() || self.monitoring.alerts.iter().all(|alert| alert.target.is_none()) {
+        if self.monitoring.alerts.iter().all(|alert| alert.target.is_none()) {
             return Ok(None);
         }
         let look = || prometheus.get(Side::Live, "targets?state=active");
@@ -60,9 +60,23 @@ impl Judge<'_> {
         seen.map(Some).map_err(|late| Error::harness(late.to_string()))
     }
 
+    /// Replays the cause of each alert. The labels of `targets` lack what a left-out relabeling would have set.
+    pub async fn replay_alerts(&self, rules: &Value, targets: Option<&Value>) -> Result<(), Error> {
+        for alert in &self.monitoring.alerts {
+            let check = self.check(names::ALERT_WAITS, &alert.name);
+            let mut result = waits::judge(&check, alert, rules, targets).await?;
+            if result.is_broken() && alert.target.is_some() {
+                let failure = Failure::SilentAlert { expression: &alert.expression };
+                result = self.excuses.judge(&check, failure, result.finding);
+            }
+            self.ctx.record(result);
+        }
+        Ok(())
+    }
+
     /// Checks that target-down alerts fire while all targets are unreachable.
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
-        for alert in self.monitoring.alerts.iter().filter(|alert| is_about_targets(&alert.expression)) {
+        for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
             let check = self.check(names::ALERT_FIRES, &alert.name);
             let (has_answered, other) = (AtomicBool::new(false), OnceLock::new());
             let look = async || {
@@ -136,16 +150,6 @@ fn severity<'a>(delivered: &'a Value, alert: &Alert) -> Option<&'a str> {
     let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
     let own = all.filter(|labels| labels["alertname"] == alert.name.as_str());
     own.map(|labels| labels["severity"].as_str().unwrap_or("none")).max_by_key(|severity| *severity == alert.severity)
-}
-
-/// The tokens of an expression that may be metric names.
-pub fn words(expression: &str) -> impl Iterator<Item = &str> {
-    expression.split(|c: char| !(c.is_alphanumeric() || c == '_' || c == ':'))
-}
-
-/// Whether an expression uses the `up` metric.
-pub fn is_about_targets(expression: &str) -> bool {
-    words(expression).any(|word| word == "up")
 }
 
 #[cfg(test)]
@@ -226,7 +230,11 @@ mod tests {
             ("startup_seconds > 3", false),
             ("kube_pod_up > 3", false),
         ] {
-            assert_eq!(is_about_targets(expression), expected, "{expression}");
+            assert_eq!(
+                Alert { expression: expression.to_owned(), ..alert() }.is_about_targets(),
+                expected,
+                "{expression}"
+            );
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Decides whether a relabeling that was left out may have caused a missing metric or a wrong alert. Such a failure is
 //! not judged; every other one breaks its promise. Pure.
 
-use super::alerts::words;
 use super::relabelings::{Changes, LeftOut};
+use gauntlet_core::contract::policy::words;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Finding};
@@ -41,11 +41,6 @@ impl Excuses {
         let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
         let recorded = |rule: &Value| Some((rule["record"].as_str()?.to_owned(), rule["expr"].as_str()?.to_owned()));
         Self { left_out, recorded: all.filter_map(recorded).collect() }
-    }
-
-    /// Whether every relabeling was applied.
-    pub fn is_empty(&self) -> bool {
-        self.left_out.is_empty()
     }
 
     /// The result of a failed check: broken, or not judged if a left-out relabeling may be the cause.

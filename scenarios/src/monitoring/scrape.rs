@@ -3,18 +3,17 @@
 //! Alertmanager when all targets are unreachable. A replay checks that each alert fires once its cause has lasted the
 //! promised time.
 
-use super::alerts::{is_about_targets, words};
 use super::excuses::{Excuses, Failure, not_applied};
+use super::kube_state;
 use super::prometheus::{Prometheus, Settings, Side};
 use super::relabelings::{self, Changes, LeftOut};
 use super::targets::{Live, rules, targets, without_monitor, without_waiting};
-use super::{kube_state, waits};
 use crate::workload::component_pod::PodIdentity;
 use crate::workload::{Load, start_load};
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Labels;
-use gauntlet_core::contract::policy::Monitoring;
+use gauntlet_core::contract::policy::{Alert, Monitoring, words};
 use gauntlet_core::contract::workload::ImageSource;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -94,11 +93,7 @@ impl Scenario for MonitoringScrape {
         }
         let seen = judge.labelled_targets(&prometheus).await?;
         prometheus.remove().await?;
-        for alert in &monitoring.alerts {
-            let check = judge.check(names::ALERT_WAITS, &alert.name);
-            ctx.record(waits::judge(&check, alert, &rules, seen.as_ref()).await?);
-        }
-        Ok(())
+        judge.replay_alerts(&rules, seen.as_ref()).await
     }
 }
 
@@ -120,7 +115,7 @@ async fn settings(ctx: &ScenarioContext, monitoring: &Monitoring, rules: &Value)
         targets,
         rules: without_waiting(rules),
         state: kube_state::metrics(&snapshot, &namespaces, &expressions.flat_map(words).collect()),
-        loses_targets: monitoring.alerts.iter().any(|alert| is_about_targets(&alert.expression)),
+        loses_targets: monitoring.alerts.iter().any(Alert::is_about_targets),
     })
 }
 

@@ -211,6 +211,18 @@ pub struct Alert {
     pub silent_when: Vec<Series>,
 }
 
+impl Alert {
+    /// Whether its expression uses the `up` metric.
+    pub fn is_about_targets(&self) -> bool {
+        words(&self.expression).any(|word| word == "up")
+    }
+}
+
+/// The tokens of a PromQL expression that may be metric names.
+pub fn words(expression: &str) -> impl Iterator<Item = &str> {
+    expression.split(|c: char| !(c.is_alphanumeric() || c == '_' || c == ':'))
+}
+
 /// A metric that a workload has to export.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]

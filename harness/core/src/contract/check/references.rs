@@ -240,8 +240,12 @@ fn workloads(findings: &mut Findings<'_>) {
 fn scrape_targets(findings: &mut Findings<'_>) {
     let Some(monitoring) = &findings.contract.monitoring else { return };
     let known: Vec<&str> = monitoring.targets.iter().map(|target| target.name.as_str()).collect();
-    for target in monitoring.alerts.iter().filter_map(|alert| alert.target.as_ref()) {
+    for alert in &monitoring.alerts {
+        let Some(target) = &alert.target else { continue };
         findings.known("scrape target", target, &known);
+        if !alert.is_about_targets() || !alert.fires_when.is_empty() || !alert.silent_when.is_empty() {
+            findings.add(target, "`target` needs an expression on `up`, and neither `firesWhen` nor `silentWhen`");
+        }
     }
 }
 
