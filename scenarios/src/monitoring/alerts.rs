@@ -20,10 +20,10 @@ use std::time::Duration;
 const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
 
 impl Judge<'_> {
-    /// Checks that no alert is active while the system is healthy.
-    pub async fn silent_alerts(&self, prometheus: &Prometheus<'_>) -> Result<(), Error> {
+    /// Checks that no alert is active while the system is healthy. Returns the names of those that are.
+    pub async fn silent_alerts(&self, prometheus: &Prometheus<'_>) -> Result<Vec<String>, Error> {
         if self.monitoring.alerts.is_empty() {
-            return Ok(());
+            return Ok(vec![]);
         }
         let get = async |path: &str| prometheus.get(Side::Live, path).await;
         let asked = async || {
@@ -47,7 +47,7 @@ impl Judge<'_> {
             let check = self.check(names::ALERT_SILENT, &alert.name);
             self.ctx.record(silence(&check, alert, &rules, &metrics, &self.excuses));
         }
-        Ok(())
+        Ok(active(&rules))
     }
 
     /// The live targets with their labels. `None` if no alert names a target.
@@ -74,8 +74,9 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Checks that target-down alerts fire while all targets are unreachable.
-    pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>) {
+    /// Checks that target-down alerts fire while all targets are unreachable. The `active` ones have no control, so
+    /// their checks can break but not hold.
+    pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>, active: &[String]) {
         for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
             let check = self.check(names::ALERT_FIRES, &alert.name);
             let (has_answered, other) = (AtomicBool::new(false), OnceLock::new());
@@ -91,6 +92,9 @@ impl Judge<'_> {
             };
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
             self.ctx.record(match (seen, other.into_inner()) {
+                (Ok(()), _) if active.contains(&alert.name) => {
+                    check.not_judged(Finding::not_observed(NotObserved::AlwaysActive { alert: alert.name.clone() }))
+                }
                 (Ok(()), _) => check.held(Finding::AsExpected),
                 (Err(_), Some(severity)) => {
                     let state = AlertState::OtherSeverity { severity, promised: alert.severity.clone() };
@@ -126,6 +130,12 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, excuses
         None if own.iter().any(has_series) => check.held(Finding::AsExpected),
         None => check.not_judged(Finding::not_observed(NotObserved::NoSeries { alert: alert.name.clone() })),
     }
+}
+
+/// The names of pending and firing alerts.
+fn active(rules: &Value) -> Vec<String> {
+    let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
+    all.filter(|rule| rule["state"] != "inactive").filter_map(|rule| rule["name"].as_str().map(str::to_owned)).collect()
 }
 
 /// The latest scrape time of all targets; `None` while any target has not been scraped.
@@ -196,6 +206,12 @@ mod tests {
             let rules = json!({"groups": [{"rules": [{"name": "ShopDown", "query": query, "state": state}]}]});
             assert_eq!(silence(&check, &alert(), &rules, &metrics, &excuses).outcome, expected, "{rules}");
         }
+    }
+
+    #[test]
+    fn pending_and_firing_alerts_are_active() {
+        let rules = ["inactive", "pending", "firing"].map(|state| json!({"name": state, "state": state}));
+        assert_eq!(active(&json!({"groups": [{"rules": rules}]})), ["pending", "firing"]);
     }
 
     #[test]

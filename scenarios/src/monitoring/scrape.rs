@@ -86,8 +86,8 @@ impl Scenario for MonitoringScrape {
         ctx.phase(Phase::Observe);
         judge.targets(&prometheus, &rejected).await;
         judge.metrics(&prometheus).await;
-        judge.silent_alerts(&prometheus).await?;
-        judge.firing_alerts(&prometheus).await;
+        let active = judge.silent_alerts(&prometheus).await?;
+        judge.firing_alerts(&prometheus, &active).await;
         if let Some(fleet) = fleet {
             fleet.finish().await?;
         }

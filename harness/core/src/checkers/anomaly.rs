@@ -153,6 +153,8 @@ pub enum Shortfall {
     NotReadBack { count: u64 },
     /// An accepted job whose state was not queried afterwards.
     NotLookedUp { job: String },
+    /// Every accepted job was lost, so none can show whether it ran twice.
+    NoJobLeft { accepted: u64 },
     /// A submission that was accepted without an id.
     WithoutId { submission: String },
     /// The consumer did not report its final position.

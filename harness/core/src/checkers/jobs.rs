@@ -40,7 +40,7 @@ impl Report {
         let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
         let mut insufficient = self.insufficient.clone();
         if insufficient.is_empty() && self.accepted.lost == self.accepted.acked {
-            insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen: 0, needed: 1 });
+            insufficient.push(Shortfall::NoJobLeft { accepted: self.accepted.acked });
         }
         Conclusion::of(&duplicates, &insufficient)
     }
@@ -111,6 +111,18 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
         late,
         limit_us,
     })
+}
+
+/// The last states of the jobs that were accepted at `from_us` or later, with the number of jobs in each. Lost jobs have
+/// no state; [`check`] finds them.
+pub fn states_since(history: &History, from_us: u64) -> BTreeMap<String, u64> {
+    let accepted = Report::default().accept(history);
+    let is_new = |job: &str| accepted.get(job).is_some_and(|acked_us| *acked_us >= from_us);
+    let mut states = BTreeMap::<String, u64>::new();
+    for state in ends(history).into_iter().filter(|(job, _)| is_new(job)).filter_map(|(_, end)| end.state) {
+        *states.entry(state.to_owned()).or_default() += 1;
+    }
+    states
 }
 
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {

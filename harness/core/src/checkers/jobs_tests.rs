@@ -92,6 +92,17 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 }
 
 #[test]
+fn states_are_counted_only_for_jobs_that_were_accepted_since() {
+    for (terminal, later_us, expected) in [(true, 0, Some(&1)), (true, 1, None), (false, 0, Some(&1))] {
+        let submitted = submit("n", "1", 0, Outcome::Ok);
+        let from_us = submitted.completed.unwrap_or_default().wall_us + later_us;
+        let seen = Observation::JobState { job: "1".into(), state: Some("A".into()), terminal, ends: 1, runs: vec![] };
+        let history = history(vec![submitted], vec![seen], Dump::Jobs);
+        assert_eq!(states_since(&history, from_us).get("A"), expected, "{terminal} {later_us}");
+    }
+}
+
+#[test]
 fn a_refusal_counts_only_where_most_jobs_were_refused() {
     use Outcome::{Failed, Ok, Unknown};
     let admitted_late = [[Failed; 30].as_slice(), &[Ok; 20]].concat();

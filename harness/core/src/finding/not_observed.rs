@@ -76,6 +76,8 @@ pub enum NotObserved {
     UnknownCause,
     /// Prometheus has no series for any metric in an alert's expression, so the alert can never fire.
     NoSeries { alert: String },
+    /// An alert is active while the system is healthy, so its firing shows nothing about its cause.
+    AlwaysActive { alert: String },
     /// Only stand-ins run, and they do not export the metrics of the programs that they replace.
     MetricOfStandIn { metric: String },
     /// Relabelings of a monitor were left out, since they read these labels, whose values are unknown.

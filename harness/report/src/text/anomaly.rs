@@ -128,6 +128,9 @@ fn shortfall(shortfall: &Shortfall) -> String {
         Shortfall::NotReadToEnd { what } => format!("the final state of {} was not read completely", as_a_whole(what)),
         Shortfall::NotReadBack { count: n } => format!("{} acknowledged writes were not read back", count(*n)),
         Shortfall::NotLookedUp { job } => format!("job {job} was accepted but its final state was not read"),
+        Shortfall::NoJobLeft { accepted } => {
+            format!("every accepted job ({}) was lost, so none could be checked", count(*accepted))
+        }
         Shortfall::WithoutId { submission } => format!("submission {submission} was accepted without an id"),
         Shortfall::ConsumerSilent { consumer } => format!("the final state of consumer {consumer} is not known"),
         Shortfall::ConsumerBehind { consumer, undelivered, unacknowledged } => format!(

@@ -120,6 +120,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
             "its cause cannot be derived from its expression; name series under which it fires in the contract, such as \
              `firesWhen: ['redis_up{job=\"redis\"} 0']`"
         }
+        NotObserved::AlwaysActive { alert } => return format!("the alert {alert} is active without its cause too"),
         NotObserved::NoSeries { alert } => {
             return format!("no target exports a metric of the alert {alert}, so it can never fire");
         }
