@@ -39,7 +39,7 @@ impl Scenario for ApiServerOutage {
             summary: "the API server is down for two minutes: Services with several replicas answer, and controllers catch up",
             needs: &[ApiOutage::NEEDS],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(900),
+            deadline: HumanDuration::from_secs(1200),
         }
     }
 
@@ -81,7 +81,7 @@ impl Scenario for ApiServerOutage {
         fleet.await_service(SERVED, SERVED_WITHIN).await?;
         // Pod changes during the outage reach the API server only afterwards, and Services follow then.
         let window = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         checks::services_served(ctx, &histories, &situation, window, checks::SHORTEST_LIMIT);
         if let Some(writers) = writers {
             check_jobs(ctx, &writers.judge(is_steady).await?, window);

@@ -60,7 +60,7 @@ impl Scenario for DrainNodes {
             }
         }
         let window = TimeWindow { from_us, to_us: now_us() };
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         checks::services_served(ctx, &histories, &Situation::NodesDrained, window, LIMIT);
         Writers::conclude(writers, Some(is_steady)).await
     }

@@ -23,14 +23,8 @@ use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Control, Error, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
-use std::time::Duration;
 
 pub struct DrainQuorum;
-
-/// Successes of every client that show that it is served again.
-const AT_WORK: u64 = 30;
-
-const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
 impl Scenario for DrainQuorum {
     fn info(&self) -> Info {
@@ -62,14 +56,13 @@ impl Scenario for DrainQuorum {
         let drain = drain.ok_or_else(|| Error::harness("nothing is promised about draining"))?;
         let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
         let (from_us, watcher) = (now_us(), Watcher::new());
-        tokio::select! {
-            () = watcher.run(ctx.deployment(), ctx.view()) => {}
-            done = disturb(ctx, drain, &control, &watcher) => done?,
-        }
+        let is_steady = tokio::select! {
+            () = watcher.run(ctx.deployment(), ctx.view()) => false,
+            is_steady = disturb(ctx, drain, &control, &watcher) => is_steady?,
+        };
         let window = TimeWindow { from_us, to_us: now_us() };
         ctx.phase(Phase::Recovery);
-        let _ = fleet.progress(AT_WORK, AT_WORK_WITHIN).await?;
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         ctx.phase(Phase::Judge);
         for quorum in ctx.deployment().quorums() {
             check_quorum(ctx, &watcher, quorum, names::QUORUM_KEPT);
@@ -81,17 +74,17 @@ impl Scenario for DrainQuorum {
     }
 }
 
-/// All disruptions: deliberate evictions, then the drains.
-async fn disturb(ctx: &ScenarioContext, drain: &Drain, control: &Control, watcher: &Watcher) -> Result<(), Error> {
+/// All disruptions: deliberate evictions, then the drains. Returns whether the system regained its steady state.
+async fn disturb(ctx: &ScenarioContext, drain: &Drain, control: &Control, watcher: &Watcher) -> Result<bool, Error> {
     ctx.phase(Phase::Inject);
     exhaust_budgets(ctx, watcher).await?;
     for node in ctx.cluster().workers() {
         if !drain_node(ctx, drain, node, control, watcher).await? {
             ctx.note(format!("the results up to {node} decide the verdict: no further node is drained"));
-            break;
+            return Ok(false);
         }
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Uses up every budget of the contract.

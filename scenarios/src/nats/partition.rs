@@ -62,7 +62,7 @@ impl Scenario for Partition {
             is_current = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
             cuts.push(cut);
         }
-        let histories = experiment.fleet.finish().await?;
+        let histories = experiment.fleet.finish_after_recovery(is_current).await?;
 
         ctx.phase(Phase::Judge);
         for cut in &cuts {

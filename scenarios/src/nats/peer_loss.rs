@@ -38,19 +38,19 @@ impl Scenario for PeerLoss {
         let (control, fleet) = start_load(ctx, LOAD).await?;
         let Some(members) = Members::of(ctx, jetstream, &fleet).await? else { return Ok(()) };
         let answer = checks::stream_replicas(ctx, jetstream, &fleet).await?;
-        let mut windows = Vec::new();
+        let (mut windows, mut is_current) = (Vec::new(), false);
         for victim in order(ctx, &answer, &members, &fleet.stream())? {
             let Some(window) = lose(ctx, jetstream, &members, &fleet, &victim, &control).await? else {
                 return Ok(());
             };
-            let is_current = checks::recovery(ctx, jetstream, &fleet, &window.situation).await;
+            is_current = checks::recovery(ctx, jetstream, &fleet, &window.situation).await;
             windows.push(window);
             // Kill the next peer only if the previous one has recovered.
             if !is_current {
                 break;
             }
         }
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_current).await?;
 
         ctx.phase(Phase::Judge);
         checks::await_service(ctx, jetstream, &histories, &windows);

@@ -57,7 +57,7 @@ pub async fn lose(ctx: &ScenarioContext, nodes: &[String], outage: Outage, situa
         let unmet = |snapshot: &Snapshot| left_over(&ctx.workloads, snapshot);
         ctx.check_until(check(names::NONE_LEFT_OVER), "evicted pods to terminate", within, unmet).await;
     }
-    let histories = fleet.finish().await?;
+    let histories = fleet.finish_after_recovery(is_steady).await?;
     let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
     checks::services_served(ctx, &histories, situation, window, LIMIT);
     if let Some(after_notice) = &observed.seen {

@@ -215,7 +215,7 @@ impl Trial<'_> {
             tokio::join!(written, tokio::time::sleep(writing)).0?;
             let outage = NodeOutage::new(self.nodes.clone(), Outage::Stop);
             let Some(observed) = ctx.with_fault(outage, &control, async { Ok(()) }).await? else {
-                return writers.finish().await.map(drop);
+                return writers.finish(false).await.map(drop);
             };
             let cut = self.cut(cuts.last().copied()).await?;
             cuts.push(cut);
@@ -227,12 +227,12 @@ impl Trial<'_> {
             ctx.note("disks lost almost no unsynced data: cutting the power again");
         };
         let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(Situation::PowerCut);
-        ctx.check_steady_state(&check, within).await;
+        let is_steady = ctx.check_steady_state(&check, within).await;
         writers.fleet().await_service_of(is_store, AT_WORK, within).await?;
         let window = TimeWindow { from_us: injected_us, to_us: now_us() };
-        let histories = writers.finish().await?;
+        let histories = writers.finish(is_steady).await?;
         // No client can be served without power.
-        let limit = within + Duration::from_micros(healed_us.saturating_sub(injected_us));
+        let limit = within + Duration::from_secs(healed_us.saturating_sub(injected_us).div_ceil(1_000_000));
         self.stores.iter().for_each(|store| judge(ctx, &histories, store, &cuts, (window, limit)));
         Ok(())
     }

@@ -147,7 +147,7 @@ impl Scenario for Failover {
             observed = loss.run(self.loss, &control, &fleet) => observed?,
             never = members.watch(&answers) => match never {},
         };
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
         let Some(observed) = observed else { return Ok(()) };
 
         loss.check_one_primary();
@@ -227,7 +227,8 @@ struct PrimaryLoss<'a> {
 }
 
 impl PrimaryLoss<'_> {
-    /// Holds the primary down until another server serves clients, then heals it. `None` if the fault had no effect.
+    /// Holds the primary down until another server serves clients, then heals it. `None` if the fault had no effect;
+    /// `seen` is whether the steady state returned.
     async fn run(&self, loss: Loss, control: &Control, fleet: &Fleet<'_>) -> Result<Option<Observed<bool>>, Error> {
         let (ctx, began_us) = (self.ctx, now_us());
         let observe = async {
@@ -249,16 +250,15 @@ impl PrimaryLoss<'_> {
                 ctx.with_fault(NodeOutage::stop(node), control, observe).await?
             }
         };
-        match observed.as_ref().map(|observed| observed.seen) {
-            Some(true) => self.check_return().await,
+        let Some(observed) = observed else { return Ok(None) };
+        let is_steady = if observed.seen {
+            self.check_return().await
+        } else {
             // There is no new primary for it to replicate from.
-            Some(false) => {
-                let check = Check { subject: None, ..self.check.clone() };
-                ctx.check_steady_state(&check, self.terms.rejoins_within).await;
-            }
-            None => {}
-        }
-        Ok(observed)
+            let check = Check { subject: None, ..self.check.clone() };
+            ctx.check_steady_state(&check, self.terms.rejoins_within).await
+        };
+        Ok(Some(Observed { seen: is_steady, ..observed }))
     }
 
     /// The node that the primary runs on, if it may be stopped.
@@ -291,7 +291,7 @@ impl PrimaryLoss<'_> {
     }
 
     /// Checks that the old primary rejoins as a replica of the new one, and that the steady state returns.
-    async fn check_return(&self) {
+    async fn check_return(&self) -> bool {
         let (started, within) = (Instant::now(), self.terms.rejoins_within);
         let look = async || match self.members.state(self.primary).await {
             Ok(state) if state.is_streaming => Ok(()),
@@ -309,7 +309,7 @@ impl PrimaryLoss<'_> {
             }
             Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
         });
-        self.ctx.check_steady_state(&Check { subject: None, ..check }, within).await;
+        self.ctx.check_steady_state(&Check { subject: None, ..check }, within).await
     }
 
     /// Checks for split brain: two primaries accept different writes, and one's will be discarded.

@@ -30,7 +30,7 @@ impl Scenario for Restart {
             summary: "the pods of a database are lost: it serves again, with everything that it had committed",
             needs: &[],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(900),
+            deadline: HumanDuration::from_secs(1200),
         }
     }
 
@@ -51,13 +51,14 @@ impl Scenario for Restart {
         let pods: Vec<PodId> = pods.iter().filter(|pod| is_ready(pod)).map(|pod| PodId::of(pod)).collect();
         let check = ctx.check(names::STEADY_STATE, promise).when(Situation::PodsKilled);
         let observe = async {
-            if ctx.check_steady_state(&check, within).await {
-                fleet.await_service(AT_WORK, within).await?;
+            let is_steady = ctx.check_steady_state(&check, within).await;
+            if is_steady {
+                fleet.await_service_of(|name| name == store.name.value, AT_WORK, within).await?;
             }
-            Ok(())
+            Ok(is_steady)
         };
         let observed = ctx.with_fault(KillPods::new(pods), &control, observe).await?;
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
         let Some(observed) = observed else { return Ok(()) };
 
         checks::committed_rows(ctx, &histories, store, promise);

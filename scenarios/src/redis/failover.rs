@@ -40,7 +40,7 @@ impl Scenario for Failover {
             summary: "a primary is killed and kept down: a replica takes over in time and nothing replicated is lost",
             needs: &[HoldContainer::NEEDS],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(600),
+            deadline: HumanDuration::from_secs(1200),
         }
     }
 
@@ -76,8 +76,8 @@ impl Scenario for Failover {
             Ok(())
         });
         let Some(observed) = observed.await? else { return Ok(()) };
-        check_return(ctx, &members, &victim, &check, objective.rejoin_within.0).await;
-        let histories = fleet.finish().await?;
+        let is_steady = check_return(ctx, &members, &victim, &check, objective.rejoin_within.0).await;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
 
         ctx.phase(Phase::Judge);
         let shard = |group: &OperationGroup| matches!(group, OperationGroup::Shard(owner) if victim.owns(owner));
@@ -181,8 +181,14 @@ fn check_takeover(
     });
 }
 
-/// Checks that the old primary rejoins as a replica in sync, and that the steady state returns.
-async fn check_return(ctx: &ScenarioContext, members: &Members<'_>, victim: &Victim, check: &Check, within: Duration) {
+/// Checks that the old primary rejoins as a replica in sync, and that the steady state returns. Returns the latter.
+async fn check_return(
+    ctx: &ScenarioContext,
+    members: &Members<'_>,
+    victim: &Victim,
+    check: &Check,
+    within: Duration,
+) -> bool {
     let started = Instant::now();
     let look = async || members.not_in_sync(&victim.pod).await.map_or(Ok(()), Err);
     let rejoined = ctx.poll_until(&format!("{} to be a replica in sync", victim.pod), within, look).await;
@@ -195,7 +201,7 @@ async fn check_return(ctx: &ScenarioContext, members: &Members<'_>, victim: &Vic
         Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
     });
     let down = Situation::PodDown(victim.pod.clone());
-    ctx.check_steady_state(&Check { subject: None, ..check }.when(down), within).await;
+    ctx.check_steady_state(&Check { subject: None, ..check }.when(down), within).await
 }
 
 #[cfg(test)]

@@ -66,7 +66,7 @@ impl Scenario for ReleaseMigration {
         let situation = Situation::MigrationInterrupted;
         let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
         let is_steady = ctx.check_steady_state(&check, within).await;
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
         checks::services_served(ctx, &histories, &situation, window, LIMIT);
         Writers::conclude(writers, Some(is_steady)).await

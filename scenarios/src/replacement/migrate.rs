@@ -75,12 +75,14 @@ impl Scenario for ReleaseMigrate {
         let steps = Steps::new(ctx, migration, &release);
         let ended = steps.ended.clone();
         let observe = async {
-            if matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(names::STEADY_STATE)).await? {
+            let is_steady =
+                matches!(ended.get(), Some(Ok(()))) && ctx.check_release(&release, &check(names::STEADY_STATE)).await?;
+            if is_steady {
                 services.await_service(SERVED, SERVED_WITHIN).await?;
                 jobs.await_service(AT_WORK, AT_WORK_WITHIN).await?;
                 data.check(ctx, &check(names::DATA_MIGRATED)).await?;
             }
-            Ok(())
+            Ok(is_steady)
         };
         let observed = ctx.with_fault(steps, &control, observe).await?;
         if let Some(ended) = ended.get() {
@@ -89,7 +91,9 @@ impl Scenario for ReleaseMigrate {
                 Err(finding) => check(names::MIGRATION_WORKS).broken(finding.clone()),
             });
         }
-        let (services, jobs) = (services.finish().await?, jobs.finish().await?);
+        let is_steady = observed.as_ref().is_some_and(|it| it.seen);
+        let services = services.finish_after_recovery(is_steady).await?;
+        let jobs = jobs.finish_after_recovery(is_steady).await?;
         if let Some(observed) = observed {
             let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
             judge_clients(ctx, &services, &jobs, window, migration);

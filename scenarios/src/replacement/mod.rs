@@ -73,7 +73,7 @@ impl<F: Fault> Replacement<F> {
             Ok(is_steady)
         };
         let observed = ctx.with_fault(self.fault, &control, observe).await?;
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
         if let Some(observed) = &observed {
             let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
             checks::services_served(ctx, &histories, &self.situation, window, self.limit);

@@ -87,7 +87,7 @@ impl Scenario for ReleaseRollback {
             }
         }
         let window = TimeWindow { from_us, to_us: now_us() };
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady == Some(true)).await?;
         if is_steady.is_some() {
             checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
         }

@@ -81,7 +81,7 @@ impl Scenario for ReleaseUpgrade {
             Ok(is_up)
         };
         let observed = ctx.with_fault(upgrade, &control, observe).await?;
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
         let Some(observed) = observed else { return Writers::conclude(writers, None).await };
         let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
         checks::services_served(ctx, &histories, &Situation::Upgraded, window, LIMIT);

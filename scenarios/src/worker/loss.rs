@@ -60,7 +60,7 @@ impl Scenario for WorkerLoss {
         let mut interrupted = InterruptedJobs::default();
         for series in 1..=SERIES {
             let (faults, is_steady) = kill_workers(ctx, pipeline, &control, &fleet).await?;
-            let histories = fleet.finish().await?;
+            let histories = fleet.finish_after_recovery(is_steady).await?;
             checks::jobs(ctx, &histories, client, faults.clone(), promise);
             // Without these, the result is already inconclusive.
             let (Some(faults), Some(history)) = (faults, histories.of(client)) else { return Ok(()) };

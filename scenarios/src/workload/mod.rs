@@ -5,6 +5,7 @@
 //! - [`pods`]: the Kubernetes objects of a fleet
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - [`checks`]: from histories to results
+//! - [`recovery`]: checks that clients are served again after a fault
 //! - [`writers`]: clients of stores and pipelines, run beside the Services client
 //! - [`component_pod`]: a harness pod in place of a cluster component
 //! - [`tool`]: a harness pod that runs one-off commands
@@ -15,6 +16,7 @@ pub mod component_pod;
 pub mod environment;
 pub mod fleet;
 pub mod pods;
+pub mod recovery;
 pub mod tool;
 pub mod writers;
 

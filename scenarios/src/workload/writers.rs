@@ -8,13 +8,6 @@ use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::{Control, Error, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
-use std::time::Duration;
-
-/// Successful operations per client that show that it is served again.
-const AT_WORK: u64 = 30;
-
-/// Pods are ready by then, and members of a store have found each other or soon will.
-const AT_WORK_WITHIN: Duration = Duration::from_secs(60);
 
 const NOTHING: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
 
@@ -71,12 +64,12 @@ impl<'a> Writers<'a> {
         &self.fleet
     }
 
-    /// Stops the writers without checking their histories. Each reads its data back first.
+    /// Like [`Fleet::finish_after_recovery`]: the caller checks the data.
     ///
     /// # Errors
     /// As [`Writers::conclude`].
-    pub async fn finish(self) -> Result<Histories, Error> {
-        self.fleet.finish().await
+    pub async fn finish(self, is_steady: bool) -> Result<Histories, Error> {
+        self.fleet.finish_after_recovery(is_steady).await
     }
 
     /// Stops the writers, if any, and checks them. `is_steady` says whether the pods are ready again; `None` means that
@@ -92,17 +85,14 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// Lets the writers read their data back, and checks it. Unavailability is not judged: a store without replicas has
-    /// to wait for its pod or node.
+    /// Checks that the writers recover and that their data is intact. The length of their unavailability is not judged:
+    /// a store without replicas has to wait for its pod or node.
     ///
     /// # Errors
     /// As [`Writers::conclude`].
     pub async fn judge(self, is_steady: bool) -> Result<Histories, Error> {
         let Self { ctx, fleet } = self;
-        if is_steady {
-            fleet.await_service(AT_WORK, AT_WORK_WITHIN).await?;
-        }
-        let histories = fleet.finish().await?;
+        let histories = fleet.finish_after_recovery(is_steady).await?;
         let deployment = ctx.deployment();
         for client in Client::all(deployment) {
             match allowed(deployment, client) {

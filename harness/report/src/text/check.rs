@@ -93,6 +93,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
         names::INTERRUPTED_RUNS_REPEATED => "a run that a kill interrupts is repeated".to_owned(),
         names::JOB_ENDS => format!("{of} completes"),
+        names::NEW_JOBS_SUCCEED => "jobs that are accepted after the fault succeed".to_owned(),
         names::JOBS_DONE => "jobs are accepted and completed in time".to_owned(),
         names::JOBS_END_ONCE => "every accepted job finishes exactly once".to_owned(),
         names::NO_JOB_DUPLICATED => "no job finishes twice or is rerun needlessly".to_owned(),
@@ -141,6 +142,9 @@ pub(super) fn expected(check: &Check) -> String {
         names::SCALES_IN => format!("the autoscaler of {of} removes pods after the load, down to its minimum"),
         names::SCALE_UP_PACE => format!("the autoscaler of {of} adds pods at the promised rate"),
         names::SCALES_OUT => format!("the autoscaler of {of} adds pods up to its maximum"),
+        names::CLIENT_RECOVERS | names::SERVICE_RECOVERS => {
+            format!("{} served again once all pods are ready", who(check.subject.as_ref()))
+        }
         names::SERVED_AGAIN => after(&format!("{} served again in time", who(check.subject.as_ref()))),
         names::SERVED_BY_RELEASE => "no pod of the previous release still answers".to_owned(),
         names::SERVICE_ANSWERS => during(&format!("the Service {of} answers")),
