@@ -25,7 +25,6 @@ use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::time::Duration;
 
 /// Clients are harness pods, which start quickly unless something is wrong.
@@ -45,32 +44,10 @@ const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
 
 /// A set of running clients.
 pub struct Fleet<'a> {
-    pub(super) ctx: &'a ScenarioContext,
-    pub(super) clients: Vec<Client<'a>>,
+    ctx: &'a ScenarioContext,
+    clients: Vec<Client<'a>>,
     placement: Placement,
     part: String,
-}
-
-/// Why a wait for the clients' progress is not over.
-#[derive(Debug)]
-pub enum Stalled {
-    /// These clients, or groups of their operations, have too few successes.
-    Behind(Vec<(String, Option<OperationGroup>)>),
-    /// A client could not be queried, which says nothing about the deployment.
-    NoStatus(String),
-}
-
-impl fmt::Display for Stalled {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Behind(behind) => {
-                let names: Vec<String> =
-                    behind.iter().map(|(client, group)| described(client, group.as_ref())).collect();
-                write!(f, "not yet: {}", names.join(", "))
-            }
-            Self::NoStatus(error) => f.write_str(error),
-        }
-    }
 }
 
 /// The recorded histories of a fleet's clients.
@@ -227,12 +204,7 @@ impl<'a> Fleet<'a> {
     /// # Errors
     /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
-        self.successes_of(&|_| true).await
-    }
-
-    async fn successes_of(&self, wanted: &(dyn Fn(&str) -> bool + Sync)) -> Result<Successes, Error> {
-        let clients: Vec<_> = self.clients.iter().filter(|client| wanted(client.name())).collect();
-        let counts = try_join_all(clients.into_iter().map(async |client| {
+        let counts = try_join_all(self.clients.iter().map(async |client| {
             let output = self.send_command(client, "status").await?;
             let status: Value = serde_json::from_str(&output.stdout)
                 .with_context(|| format!("the client of {} gave no status", client.name()))?;
@@ -300,15 +272,16 @@ impl<'a> Fleet<'a> {
         wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
-    ) -> Result<Result<(), TimedOut<Stalled>>, Error> {
-        let before = self.successes_of(&wanted).await?;
+    ) -> Result<Result<(), TimedOut<String>>, Error> {
+        let before = self.successes().await?;
         let look = async || {
-            let now = self.successes_of(&wanted).await.map_err(|error| Stalled::NoStatus(error.message))?;
+            let now = self.successes().await.map_err(|error| error.message)?;
             let behind = now
                 .iter()
+                .filter(|((client, _), _)| wanted(client))
                 .filter(|(key, successes)| successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < more);
-            let behind: Vec<_> = behind.map(|(key, _)| key.clone()).collect();
-            if behind.is_empty() { Ok(()) } else { Err(Stalled::Behind(behind)) }
+            let behind: Vec<String> = behind.map(|((client, group), _)| described(client, group.as_ref())).collect();
+            if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
         Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await)
     }

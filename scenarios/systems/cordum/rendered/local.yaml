@@ -370,7 +370,7 @@
               }
             ],
             "image": "cordum-api-gateway:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "httpGet": {
@@ -487,7 +487,7 @@
               }
             ],
             "image": "cordum-context-engine:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "grpc": {
@@ -587,7 +587,7 @@
               }
             ],
             "image": "cordum-dashboard:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "httpGet": {
@@ -684,7 +684,7 @@
               }
             ],
             "image": "cordum-safety-kernel:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "grpc": {
@@ -799,7 +799,7 @@
               }
             ],
             "image": "cordum-scheduler:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "httpGet": {
@@ -924,7 +924,7 @@
               }
             ],
             "image": "cordum-workflow-engine:latest",
-            "imagePullPolicy": "Never",
+            "imagePullPolicy": "IfNotPresent",
             "livenessProbe": {
               "failureThreshold": 6,
               "httpGet": {

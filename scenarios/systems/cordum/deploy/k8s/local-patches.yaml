@@ -1,4 +1,5 @@
-# Local clusters run images that were built and loaded by hand: never ask a registry for them.
+# Local clusters run images that were built and loaded by hand, whatever their tags.
+# With `Never`, a wrong tag would not show the documented `ImagePullBackOff`.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -9,7 +10,7 @@ spec:
     spec:
       containers:
         - name: api-gateway
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -21,7 +22,7 @@ spec:
     spec:
       containers:
         - name: scheduler
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -33,7 +34,7 @@ spec:
     spec:
       containers:
         - name: safety-kernel
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -45,7 +46,7 @@ spec:
     spec:
       containers:
         - name: workflow-engine
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -57,7 +58,7 @@ spec:
     spec:
       containers:
         - name: context-engine
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -69,4 +70,4 @@ spec:
     spec:
       containers:
         - name: dashboard
-          imagePullPolicy: Never
+          imagePullPolicy: IfNotPresent
