@@ -15,7 +15,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, StartupCause};
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Unit, names};
+use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Subject, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -60,6 +60,7 @@ impl Scenario for AutoscalerLoad {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());
         }
+        record_untested(ctx, &targets);
         ctx.phase(Phase::Control);
         let mut busy = Vec::new();
         for target in targets {
@@ -95,6 +96,17 @@ impl Scenario for AutoscalerLoad {
         match observed {
             Some(_) => thresholds::check(ctx, &busy, &control).await,
             None => Ok(()),
+        }
+    }
+}
+
+/// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
+fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
+    for scaler in ctx.deployment().autoscalers() {
+        let (name, Some(promise)) = (scaler.workload.as_str(), &scaler.promise) else { continue };
+        if targets.iter().all(|target| target.scaled.name != name) {
+            let check = ctx.check(names::SCALES_OUT, promise.as_str()).about(Subject::workload(name));
+            ctx.record(check.not_judged(Finding::not_observed(NotObserved::NotScaledByLoad)));
         }
     }
 }

@@ -10,6 +10,7 @@ use gauntlet_core::contract::store::{Backup, Store, StoreKind};
 use gauntlet_core::contract::workload::Workload;
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names as checks};
 use gauntlet_engine::ScenarioContext;
@@ -17,6 +18,7 @@ use k8s_openapi::api::batch::v1::CronJob;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::mem::discriminant;
 use std::time::Duration;
 
 /// A file or folder on the claim.
@@ -48,6 +50,17 @@ impl<'a> Target<'a> {
     /// The first backup of a store that `is_meant`.
     pub fn find(deployment: Deployment<'a>, is_meant: fn(&StoreKind) -> bool) -> Option<Self> {
         Self::all(deployment).find(|target| is_meant(&target.store.kind))
+    }
+
+    /// Reports the other backups of this type of store as not judged, since they may share its promise.
+    pub fn record_untested(&self, ctx: &ScenarioContext) {
+        let backup = &self.backup.name.value;
+        for other in Target::all(ctx.deployment()).filter(|other| other.backup.name.value != *backup) {
+            if discriminant(&other.store.kind) == discriminant(&self.store.kind) {
+                let reason = NotObserved::OtherBackupTested { backup: backup.clone() };
+                ctx.record(other.check(ctx, checks::DATA_RESTORED).not_judged(Finding::not_observed(reason)));
+            }
+        }
     }
 
     pub fn namespace(&self) -> &'a str {

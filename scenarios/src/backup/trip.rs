@@ -95,6 +95,7 @@ pub async fn backup_and_restore<K: TestDataset>(
     target: Target<'_>,
     dataset: &K,
 ) -> Result<bool, Error> {
+    target.record_untested(ctx);
     let cron_job = target.cron_job(ctx).await?;
     for result in take::compare(&target.check(ctx, "cron-job"), target.backup, &cron_job) {
         ctx.record(result);

@@ -82,6 +82,10 @@ pub enum NotObserved {
     MetricOfStandIn { metric: String },
     /// Relabelings of a monitor were left out, since they read these labels, whose values are unknown.
     RelabelingsLeftOut { labels: Vec<String> },
+    /// A run tests one backup for each type of store, and chose this one.
+    OtherBackupTested { backup: String },
+    /// CPU load cannot make the autoscaler add pods.
+    NotScaledByLoad,
     /// There is no claim to test with.
     NoClaim,
     /// The cluster has one node, and the check needs two.

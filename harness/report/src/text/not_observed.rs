@@ -121,6 +121,10 @@ pub fn not_observed(reason: &NotObserved) -> String {
              `firesWhen: ['redis_up{job=\"redis\"} 0']`"
         }
         NotObserved::AlwaysActive { alert } => return format!("the alert {alert} is active without its cause too"),
+        NotObserved::OtherBackupTested { backup } => {
+            return format!("only the contract's first backup of each type of store is tested, which is {backup}");
+        }
+        NotObserved::NotScaledByLoad => "the autoscaler has no target for CPU utilization, or no room to add pods",
         NotObserved::NoSeries { alert } => {
             return format!("no target exports a metric of the alert {alert}, so it can never fire");
         }
