@@ -78,6 +78,7 @@ impl Scenario for AutoscalerScaleDown {
         let Some(observed) = ctx.with_faults(faults, &control, observe).await? else {
             return fleet.finish().await.map(drop);
         };
+        fleet.check_recovery().await?;
         let histories = fleet.finish().await?;
         // Start at the first removal: the quiet minutes before it would dilute the error rate.
         if let Some(from_us) = observed.seen.into_iter().flatten().min() {

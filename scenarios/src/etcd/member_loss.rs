@@ -116,13 +116,13 @@ impl Scenario for MemberLoss {
         let Some(leader) = loss.check_agreement().await else { return loss.fleet.finish().await.map(drop) };
         let Some(without_leader) = loss.lose_leader(&leader).await? else { return Ok(()) };
         // A member that does not come back would be one more that is down.
-        let without_quorum = if loss.check_return(&without_leader.situation).await {
-            let Some(window) = loss.lose_quorum().await? else { return Ok(()) };
-            Some(window)
+        let (without_quorum, is_whole) = if loss.check_return(&without_leader.situation).await {
+            let Some((window, is_whole)) = loss.lose_quorum().await? else { return Ok(()) };
+            (Some(window), is_whole)
         } else {
-            None
+            (None, false)
         };
-        let histories = loss.fleet.finish().await?;
+        let histories = loss.fleet.finish_after_recovery(is_whole).await?;
 
         ctx.phase(Phase::Judge);
         judge(ctx, etcd, &histories, &without_leader, without_quorum.as_ref());
@@ -187,8 +187,9 @@ impl Loss<'_> {
         Ok(Some(Window { situation: Situation::PodDown(leader.to_owned()), served, within, unserved: None }))
     }
 
-    /// Holds down enough members to lose quorum, for longer than probes tolerate. `None` if the faults had no effect.
-    async fn lose_quorum(&self) -> Result<Option<Window>, Error> {
+    /// Holds down enough members to lose quorum, for longer than probes tolerate. Also returns whether all came back.
+    /// `None` if the faults had no effect.
+    async fn lose_quorum(&self) -> Result<Option<(Window, bool)>, Error> {
         let (ctx, within) = (self.ctx, self.etcd.restored_within);
         let victims = victims(ctx, &self.members.pods());
         let snapshot = ctx.view().snapshot();
@@ -202,20 +203,21 @@ impl Loss<'_> {
         let Some(observed) = ctx.with_faults(faults, &self.control, observe).await? else { return Ok(None) };
         self.fleet.await_service(AT_WORK, within * 2).await?;
         let to_us = now_us();
-        self.check_return(&Situation::QuorumLost).await;
+        let is_whole = self.check_return(&Situation::QuorumLost).await;
 
         let now = self.members.running(&others, &ctx.view().snapshot());
         let restarted = running::restarts(&before, &now);
         let check = self.check(names::SURVIVORS_KEEP_RUNNING).when(Situation::QuorumLost);
         let (is_kept, finding) = (restarted.is_empty(), Finding::Restarts { pods: others, restarted });
         ctx.record(if is_kept { check.held(finding) } else { check.broken(finding) });
-        Ok(Some(Window {
+        let window = Window {
             situation: Situation::QuorumLost,
             // One more than the survivors is a quorum.
             served: TimeWindow { from_us: observed.first_healed_us, to_us },
             within,
             unserved: Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us }),
-        }))
+        };
+        Ok(Some((window, is_whole)))
     }
 
     /// Whether all members are one cluster again, and each has what any had a moment before.

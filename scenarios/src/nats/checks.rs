@@ -73,7 +73,7 @@ async fn await_current(
     ctx.poll_until("every replica of every stream to be current", within, look).await
 }
 
-/// Checks that all replicas become current in time, and the steady state. Returns whether the replicas did.
+/// Checks that all replicas become current in time, and the steady state. Returns whether both hold.
 pub(super) async fn recovery(
     ctx: &ScenarioContext,
     jetstream: JetStream<'_>,
@@ -91,8 +91,7 @@ pub(super) async fn recovery(
         }
         Err(late) => check.broken(late.finding(None)).at(now_us() / 1000),
     });
-    ctx.check_steady_state(&check, within).await;
-    current.is_ok()
+    ctx.check_steady_state(&check, within).await && current.is_ok()
 }
 
 /// Checks that publishers, the consumer and all other clients that depend on the store were served again in time.

@@ -51,18 +51,18 @@ impl Scenario for Partition {
         let answer = checks::stream_replicas(ctx, jetstream, &experiment.fleet).await?;
         let leader = experiment.members.leader_of(&answer, &experiment.fleet.stream())?;
         let Some(cut) = experiment.cut_peers(&leader).await? else { return Ok(()) };
-        let mut is_current = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
+        let mut has_recovered = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
         let mut cuts = vec![cut];
         for pod in experiment.members.pods() {
             // Partition the next server only if the previous one has recovered.
-            if !is_current {
+            if !has_recovered {
                 break;
             }
             let Some(cut) = experiment.cut_clients(&pod).await? else { return Ok(()) };
-            is_current = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
+            has_recovered = checks::recovery(ctx, jetstream, &experiment.fleet, &cut.window.situation).await;
             cuts.push(cut);
         }
-        let histories = experiment.fleet.finish_after_recovery(is_current).await?;
+        let histories = experiment.fleet.finish_after_recovery(has_recovered).await?;
 
         ctx.phase(Phase::Judge);
         for cut in &cuts {

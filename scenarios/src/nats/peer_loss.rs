@@ -38,19 +38,19 @@ impl Scenario for PeerLoss {
         let (control, fleet) = start_load(ctx, LOAD).await?;
         let Some(members) = Members::of(ctx, jetstream, &fleet).await? else { return Ok(()) };
         let answer = checks::stream_replicas(ctx, jetstream, &fleet).await?;
-        let (mut windows, mut is_current) = (Vec::new(), false);
+        let (mut windows, mut has_recovered) = (Vec::new(), false);
         for victim in order(ctx, &answer, &members, &fleet.stream())? {
             let Some(window) = lose(ctx, jetstream, &members, &fleet, &victim, &control).await? else {
                 return Ok(());
             };
-            is_current = checks::recovery(ctx, jetstream, &fleet, &window.situation).await;
+            has_recovered = checks::recovery(ctx, jetstream, &fleet, &window.situation).await;
             windows.push(window);
             // Kill the next peer only if the previous one has recovered.
-            if !is_current {
+            if !has_recovered {
                 break;
             }
         }
-        let histories = fleet.finish_after_recovery(is_current).await?;
+        let histories = fleet.finish_after_recovery(has_recovered).await?;
 
         ctx.phase(Phase::Judge);
         checks::await_service(ctx, jetstream, &histories, &windows);

@@ -64,10 +64,10 @@ impl Scenario for QuorumLoss {
         let Some(observed) = observed.await? else { return Ok(()) };
         let _ = fleet.progress(AT_WORK, jetstream.patience()).await?;
         let to_us = now_us();
-        let is_current = checks::recovery(ctx, jetstream, &fleet, &Situation::QuorumLost).await;
+        let has_recovered = checks::recovery(ctx, jetstream, &fleet, &Situation::QuorumLost).await;
         let now = checks::running_but(ctx, &members, &victims);
         checks::survivors(ctx, jetstream, (&before, &now), Situation::QuorumLost);
-        let histories = fleet.finish_after_recovery(is_current).await?;
+        let histories = fleet.finish_after_recovery(has_recovered).await?;
 
         ctx.phase(Phase::Judge);
         let without = TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us };

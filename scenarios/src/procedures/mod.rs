@@ -63,11 +63,13 @@ impl Scenario for ProceduresPrinted {
             let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
             if is_steady {
                 fleet.await_service(SERVED, SERVED_WITHIN).await?;
+                // Healing undoes the procedures.
+                fleet.check_recovery().await?;
             }
             Ok(is_steady)
         };
         let observed = ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
-        let histories = fleet.finish_after_recovery(observed.as_ref().is_some_and(|it| it.seen)).await?;
+        let histories = fleet.finish().await?;
         if let Some(observed) = &observed {
             let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
             checks::services_served(ctx, &histories, &situation, window, LIMIT);

@@ -105,7 +105,10 @@ async fn kill_workers(
         if !ctx.check_steady_state(&check, within).await {
             return Ok((Some(faults), false));
         }
-        fleet.await_service_of(|client| client == pipeline.name.value, AT_WORK, within).await?;
+        if !fleet.progress_of(|client| client == pipeline.name.value, AT_WORK, within).await? {
+            ctx.suspect("too few jobs are accepted: the workers are not killed again");
+            break;
+        }
     }
     Ok((Some(faults), true))
 }

@@ -318,7 +318,7 @@ pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
 
 /// Share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do not
 /// listen fails half.
-const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
+pub(super) const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
 
 /// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
 /// contract is unknown: the contract may be wrong.
@@ -346,12 +346,15 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     !staying.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
 }
 
-fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> bool {
-    // An objective's promise applies if the objective names a URL.
+/// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
+pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.deployment().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|it| it.promise.as_ref()).map(|it| it.as_str());
-    let promise = promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id);
-    let check = ctx.check(names::SERVICE_ANSWERS, promise).when(Situation::NoFault);
+    promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
+}
+
+fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> bool {
+    let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
         // Proxies answer for hosts that they do not serve, too.

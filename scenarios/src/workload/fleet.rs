@@ -44,10 +44,10 @@ const READ_ONLY_COMMANDS: [&str; 3] = ["status", "history", "peers"];
 
 /// A set of running clients.
 pub struct Fleet<'a> {
-    ctx: &'a ScenarioContext,
-    clients: Vec<Client<'a>>,
+    pub(super) ctx: &'a ScenarioContext,
+    pub(super) clients: Vec<Client<'a>>,
     placement: Placement,
-    part: String,
+    pub(super) part: String,
 }
 
 /// The recorded histories of a fleet's clients.
@@ -298,7 +298,7 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
-    async fn status(&self, name: &str) -> Result<Value, String> {
+    pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
         let output = self.ask(name, "status").await?;
         serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))
     }
@@ -440,7 +440,7 @@ fn described(client: &str, group: Option<&OperationGroup>) -> String {
 }
 
 /// How many operations of a group have completed, according to a client's status.
-fn ended(status: &Value, group: &OperationGroup) -> u64 {
+pub(super) fn ended(status: &Value, group: &OperationGroup) -> u64 {
     let tally = &status["groups"][group.to_string()];
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }

@@ -1,59 +1,83 @@
 //! Checks that every client is served again after a fault. Ready pods and intact data do not show that: a database may
 //! have come back read-only, and an application may never reconnect to it.
 
-use super::fleet::Stalled;
+use super::checks::{FAILED_WITHOUT_FAULT_PERCENT, promise_to_answer};
+use super::fleet::ended;
 use super::writers::allowed;
-use super::{Client, Fleet, Histories, now_us};
-use futures::future::try_join_all;
-use gauntlet_cluster::poll::TimedOut;
-use gauntlet_core::checkers::jobs::states_since;
+use super::{Client, Fleet, Histories, Load};
+use futures::future::join_all;
+use gauntlet_core::checkers::jobs::last_not_done;
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::history::{History, OperationGroup};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
+use serde_json::Value;
 use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
 
-/// Successes of each client, and of each group of its operations, that show its recovery.
-const RECOVERED: u64 = 10;
+/// Successes in each group of a client's operations that show its recovery.
+const SAMPLE: u64 = 20;
 
 /// The least time that a client gets to recover, counted from the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
+
+/// The pause before the second sample of jobs. It doubles each time, since every sample needs a pod.
+const FIRST_PAUSE: Duration = Duration::from_secs(5);
 
 impl<'a> Fleet<'a> {
     /// Like [`Fleet::finish`], after a fault. If the deployment `is_steady` again, every client must be served first,
     /// and new jobs must succeed. Otherwise the caller has already recorded a failure.
     ///
     /// # Errors
-    /// A client does not answer, or a history could not be fetched.
+    /// A client could not be started or stopped, or a history could not be fetched.
     pub async fn finish_after_recovery(self, is_steady: bool) -> Result<Histories, Error> {
-        if !is_steady {
-            return self.finish().await;
-        }
-        let (ctx, from_us) = (self.ctx, now_us());
-        let waits: Vec<_> = self.clients.iter().map(|client| self.await_recovery(*client)).collect();
-        let timeouts = try_join_all(waits).await?;
-        let so_far = if timeouts.iter().any(Option::is_some) { Some(self.so_far("recovery").await?) } else { None };
-        for (client, timeout) in self.clients.iter().zip(&timeouts) {
-            let history = so_far.as_ref().and_then(|histories| histories.of(client.name()));
-            for (check, group) in checks_of(ctx, *client) {
-                ctx.record(judge(
-                    &check,
-                    group.as_ref(),
-                    timeout.as_ref().map(|it| (it.after, &it.last_seen)),
-                    history,
-                ));
-            }
-        }
+        let (ctx, part, began) = (self.ctx, self.part.clone(), Instant::now());
+        let recovered = if is_steady { self.check_recovery().await? } else { vec![] };
         let histories = self.finish().await?;
-        check_new_jobs(ctx, &histories, from_us);
+        for client in recovered {
+            let Client::Jobs(pipeline) = client else { continue };
+            check_new_jobs(ctx, pipeline, &histories, &part, began + time_to_recover(ctx.deployment(), client)).await?;
+        }
         Ok(histories)
     }
 
-    async fn await_recovery(&self, client: Client<'a>) -> Result<Option<TimedOut<Stalled>>, Error> {
-        let (name, within) = (client.name(), time_to_recover(self.ctx.deployment(), client));
-        Ok(self.await_progress(|it| it == name, RECOVERED, within).await?.err())
+    /// Checks that every client is served, and returns those that are.
+    ///
+    /// # Errors
+    /// A history could not be fetched.
+    pub async fn check_recovery(&self) -> Result<Vec<Client<'a>>, Error> {
+        let waits: Vec<_> = self.clients.iter().map(|client| self.await_recovery(*client)).collect();
+        let timeouts = join_all(waits).await;
+        let is_any_behind = timeouts.iter().any(|it| matches!(it, Some((_, Stalled::Behind(_)))));
+        let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
+        let mut recovered = Vec::new();
+        for (client, timeout) in self.clients.iter().zip(&timeouts) {
+            let history = so_far.as_ref().and_then(|histories| histories.of(client.name()));
+            for (check, group) in checks_of(self.ctx, *client) {
+                self.ctx.record(judge(&check, group.as_ref(), timeout.as_ref(), history));
+            }
+            recovered.extend(timeout.is_none().then_some(*client));
+        }
+        Ok(recovered)
+    }
+
+    /// Returns the time waited and the last state if the client does not recover.
+    async fn await_recovery(&self, client: Client<'a>) -> Option<(Duration, Stalled)> {
+        // Half of the requests to a Service use an old connection, which may work when no new one does.
+        let may_fail_percent = if matches!(client, Client::Services(_)) { FAILED_WITHOUT_FAULT_PERCENT } else { 100 };
+        let (name, samples) = (client.name(), Mutex::new(Samples::new(may_fail_percent)));
+        let look = async || {
+            let status = self.status(name).await.map_err(Stalled::NoStatus)?;
+            samples.lock().unwrap_or_else(PoisonError::into_inner).update(&status)
+        };
+        let within = time_to_recover(self.ctx.deployment(), client);
+        let waited = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
+        waited.err().map(|late| (late.after, late.last_seen))
     }
 }
 
@@ -67,88 +91,165 @@ fn time_to_recover(deployment: Deployment<'_>, client: Client<'_>) -> Duration {
     }
 }
 
+/// Why a client does not count as recovered.
+#[derive(Debug)]
+enum Stalled {
+    /// These groups of its operations are not served.
+    Behind(Vec<OperationGroup>),
+    /// The client could not be queried, which says nothing about the deployment.
+    NoStatus(String),
+}
+
+impl fmt::Display for Stalled {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Behind(groups) => {
+                write!(f, "not yet: {}", groups.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
+            }
+            Self::NoStatus(error) => f.write_str(error),
+        }
+    }
+}
+
+/// Cuts each group's operations into samples of at least [`SAMPLE`] successes, until one has few enough failures.
+struct Samples {
+    may_fail_percent: u64,
+    /// The successful and the completed operations before the current sample; `None` once the group has recovered.
+    starts: BTreeMap<OperationGroup, Option<(u64, u64)>>,
+}
+
+impl Samples {
+    fn new(may_fail_percent: u64) -> Self {
+        Self { may_fail_percent, starts: BTreeMap::new() }
+    }
+
+    /// Takes the client's next `status`. Succeeds once all groups have recovered.
+    fn update(&mut self, status: &Value) -> Result<(), Stalled> {
+        for (name, tally) in status["groups"].as_object().into_iter().flatten() {
+            let group = OperationGroup::from(name.clone());
+            let now = (tally["ok"].as_u64().unwrap_or(0), ended(status, &group));
+            let start = self.starts.entry(group).or_insert(Some(now));
+            let Some(before) = *start else { continue };
+            let (ok, all) = (now.0.saturating_sub(before.0), now.1.saturating_sub(before.1));
+            if ok >= SAMPLE {
+                *start = (all.saturating_sub(ok) * 100 > all * self.may_fail_percent).then_some(now);
+            }
+        }
+        if self.starts.is_empty() {
+            return Err(Stalled::NoStatus("the client reports no operations".to_owned()));
+        }
+        let behind: Vec<_> = self.starts.iter().filter_map(|(group, start)| start.map(|_| group.clone())).collect();
+        if behind.is_empty() { Ok(()) } else { Err(Stalled::Behind(behind)) }
+    }
+}
+
 /// The checks of a client, each with the group of operations that it covers; `None` stands for all.
 fn checks_of(ctx: &ScenarioContext, client: Client<'_>) -> Vec<(Check, Option<OperationGroup>)> {
-    if let Client::Services(endpoints) = client {
-        let check =
-            |name: &str| ctx.check(names::SERVICE_RECOVERS, expectation::ANSWERS.id).about(Subject::client(name));
-        return endpoints.iter().map(|it| (check(&it.name), Some(OperationGroup::Service(it.name.clone())))).collect();
-    }
-    let promise = allowed(ctx.deployment(), client).map_or(expectation::REPLACES.id, |(_, promise)| promise);
-    vec![(ctx.check(names::CLIENT_RECOVERS, promise).about(Subject::client(client.name())), None)]
+    let Client::Services(endpoints) = client else {
+        let promise = allowed(ctx.deployment(), client).map_or(expectation::REPLACES.id, |(_, promise)| promise);
+        return vec![(ctx.check(names::CLIENT_RECOVERS, promise).about(Subject::client(client.name())), None)];
+    };
+    let checks = endpoints.iter().map(|endpoint| {
+        let check = ctx.check(names::SERVICE_RECOVERS, promise_to_answer(ctx, endpoint));
+        (check.about(Subject::client(&endpoint.name)), Some(OperationGroup::Service(endpoint.name.clone())))
+    });
+    checks.collect()
 }
 
 /// The result for one `group` of a client's operations, or for all. A failure quotes the last error of the `history`.
 fn judge(
     check: &Check,
     group: Option<&OperationGroup>,
-    timeout: Option<(Duration, &Stalled)>,
+    timeout: Option<&(Duration, Stalled)>,
     history: Option<&History>,
 ) -> CheckResult {
     let Some((after, stalled)) = timeout else { return check.held(Finding::AsExpected) };
-    let finding = |last_seen| Finding::TimedOut { after_us: micros(after), limit_us: None, last_seen };
-    let is_covered = |other: &Option<OperationGroup>| group.is_none() || group == other.as_ref();
-    match stalled {
-        Stalled::NoStatus(error) => check.unknown(finding(Some(error.clone()))),
-        Stalled::Behind(behind) if behind.iter().any(|(_, group)| is_covered(group)) => {
-            let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
-            let last_seen = attempts.filter(|it| is_covered(&it.group)).find_map(|it| it.error.clone());
-            check.broken(finding(last_seen))
-        }
-        Stalled::Behind(_) => check.held(Finding::AsExpected),
+    let finding = |last_seen| Finding::TimedOut { after_us: micros(*after), limit_us: None, last_seen };
+    let behind = match stalled {
+        Stalled::NoStatus(error) => return check.unknown(finding(Some(error.clone()))),
+        Stalled::Behind(behind) => behind.iter().find(|it| group.is_none_or(|group| group == *it)),
+    };
+    if behind.is_none() {
+        return check.held(Finding::AsExpected);
     }
+    let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
+    check.broken(finding(attempts.filter(|it| it.group.as_ref() == behind).find_map(|it| it.error.clone())))
 }
 
-/// A successful submission only shows that a job was accepted, and the other checks allow any final state.
-fn check_new_jobs(ctx: &ScenarioContext, histories: &Histories, from_us: u64) {
-    for pipeline in ctx.deployment().pipelines() {
-        let Some(history) = histories.of(pipeline.name.as_str()) else { continue };
-        let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
-        let check = ctx.check(names::NEW_JOBS_SUCCEED, promise).about(Subject::client(pipeline.name.as_str()));
-        if let Some(result) = judge_jobs(&check, states_since(history, from_us), &pipeline.done_state) {
-            ctx.record(result);
+/// Checks that most new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
+/// later than the gateway, so a bad sample is followed by others `until` the limit. `part` names the finished fleet.
+async fn check_new_jobs(
+    ctx: &ScenarioContext,
+    pipeline: &Pipeline,
+    histories: &Histories,
+    part: &str,
+    until: Instant,
+) -> Result<(), Error> {
+    let name = pipeline.name.as_str();
+    let failure_in = |histories: &Histories| last_not_done(histories.of(name)?, &pipeline.done_state, SAMPLE);
+    let (mut failure, mut samples) = (failure_in(histories), 1);
+    while failure.is_some() && Instant::now() < until {
+        ctx.note(format!("most new jobs of {name} do not succeed yet (sample {samples})"));
+        sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;
+        samples += 1;
+        let (part, clients) = (format!("{part}-s{samples}"), vec![Client::Jobs(pipeline)]);
+        let fleet = Fleet::start_clients(ctx, &part, Load::every_ms(50), clients).await?;
+        let is_complete = fleet.progress(SAMPLE, SHORTEST_WAIT).await?;
+        let histories = fleet.finish().await?;
+        if is_complete {
+            failure = failure_in(&histories);
         }
     }
-}
-
-/// More than half of the jobs must be `done`: the first ones may fail on stale connections. `None` without jobs.
-fn judge_jobs(check: &Check, mut states: BTreeMap<String, u64>, done: &str) -> Option<CheckResult> {
-    let of: u64 = states.values().sum();
-    states.retain(|state, _| !state.eq_ignore_ascii_case(done));
-    (of > 0).then(|| match states.values().sum::<u64>() * 2 < of {
-        true => check.held(Finding::AsExpected),
-        false => check.broken(Finding::JobsNotDone { of, states, late: 0, limit_us: 0 }),
-    })
+    let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
+    let check = ctx.check(names::NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
+    ctx.record(failure.map_or_else(|| check.held(Finding::AsExpected), |finding| check.broken(finding)));
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use gauntlet_core::Outcome::{Broken, Held, Unknown};
+    use serde_json::json;
 
     #[test]
-    fn most_new_jobs_must_succeed() {
-        let check = Check::new("pod.kill", names::NEW_JOBS_SUCCEED, "p");
-        for (done, failed, expected) in [(6, 4, Some(Held)), (5, 5, Some(Broken)), (0, 1, Some(Broken)), (0, 0, None)] {
-            let states = BTreeMap::from([("DONE".to_owned(), done), ("FAILED".to_owned(), failed)]);
-            assert_eq!(judge_jobs(&check, states, "done").map(|it| it.outcome), expected, "{done} {failed}");
+    fn a_group_recovers_with_a_sample_of_new_successes_and_few_failures() {
+        for (why, may_fail_percent, totals, expected) in [
+            ("earlier successes do not count", 100, &[(500, 0), (519, 0)][..], false),
+            ("earlier failures do not count", 15, &[(0, 500), (10, 500), (20, 501)], true),
+            ("only the old connection works", 15, &[(0, 0), (20, 20), (40, 40)], false),
+            ("a good sample follows a bad one", 15, &[(0, 0), (20, 200), (40, 200)], true),
+            ("failures are allowed", 100, &[(0, 0), (20, 200)], true),
+        ] {
+            let (mut samples, mut is_recovered) = (Samples::new(may_fail_percent), false);
+            for (ok, failed) in totals {
+                let status = json!({"groups": {"service:web": {"ok": ok, "failed": failed}}});
+                is_recovered = samples.update(&status).is_ok();
+            }
+            assert_eq!(is_recovered, expected, "{why}");
         }
+    }
+
+    #[test]
+    fn a_client_without_operations_has_not_recovered() {
+        assert!(matches!(Samples::new(100).update(&json!({"ok": 50})), Err(Stalled::NoStatus(_))));
     }
 
     #[test]
     fn only_operations_that_are_known_to_be_behind_break_their_check() {
         let check = Check::new("pod.kill", names::CLIENT_RECOVERS, "p");
-        let group = |name: &str| Some(OperationGroup::Service(name.to_owned()));
-        let behind = |name: &str| Some(Stalled::Behind(vec![("client".to_owned(), group(name))]));
+        let group = |name: &str| OperationGroup::Service(name.to_owned());
+        let behind = |name: &str| Some(Stalled::Behind(vec![group(name)]));
         for (covered, stalled, expected) in [
             (None, None, Held),
             (None, behind("writes"), Broken),
-            (group("web"), behind("web"), Broken),
-            (group("web"), behind("api"), Held),
-            (group("web"), Some(Stalled::NoStatus("exec failed".to_owned())), Unknown),
+            (Some("web"), behind("web"), Broken),
+            (Some("web"), behind("api"), Held),
+            (Some("web"), Some(Stalled::NoStatus("exec failed".to_owned())), Unknown),
         ] {
-            let timeout = stalled.as_ref().map(|stalled| (SHORTEST_WAIT, stalled));
-            assert_eq!(judge(&check, covered.as_ref(), timeout, None).outcome, expected, "{covered:?}");
+            let timeout = stalled.map(|stalled| (SHORTEST_WAIT, stalled));
+            let result = judge(&check, covered.map(group).as_ref(), timeout.as_ref(), None);
+            assert_eq!(result.outcome, expected, "{covered:?} {timeout:?}");
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Checks that every accepted job completes exactly once.
 
 use crate::duration::micros;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -113,16 +114,19 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
     })
 }
 
-/// The last states of the jobs that were accepted at `from_us` or later, with the number of jobs in each. Lost jobs have
-/// no state; [`check`] finds them.
-pub fn states_since(history: &History, from_us: u64) -> BTreeMap<String, u64> {
-    let accepted = Report::default().accept(history);
-    let is_new = |job: &str| accepted.get(job).is_some_and(|acked_us| *acked_us >= from_us);
-    let mut states = BTreeMap::<String, u64>::new();
-    for state in ends(history).into_iter().filter(|(job, _)| is_new(job)).filter_map(|(_, end)| end.state) {
+/// The states of the `last` accepted jobs, unless more than half of them are `done`. A job without a state counts as
+/// `unknown`.
+pub fn last_not_done(history: &History, done: &str, last: u64) -> Option<Finding> {
+    let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
+    accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
+    accepted.truncate(usize::try_from(last).unwrap_or(usize::MAX));
+    let (ends, mut states) = (ends(history), BTreeMap::<String, u64>::new());
+    let seen = accepted.iter().map(|(job, _)| ends.get(job).and_then(|end| end.state).unwrap_or("unknown"));
+    for state in seen.filter(|state| !state.eq_ignore_ascii_case(done)) {
         *states.entry(state.to_owned()).or_default() += 1;
     }
-    states
+    let of = accepted.len() as u64;
+    (states.values().sum::<u64>() * 2 >= of).then_some(Finding::JobsNotDone { of, states, late: 0, limit_us: 0 })
 }
 
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {

@@ -92,13 +92,22 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 }
 
 #[test]
-fn states_are_counted_only_for_jobs_that_were_accepted_since() {
-    for (terminal, later_us, expected) in [(true, 0, Some(&1)), (true, 1, None), (false, 0, Some(&1))] {
-        let submitted = submit("n", "1", 0, Outcome::Ok);
-        let from_us = submitted.completed.unwrap_or_default().wall_us + later_us;
-        let seen = Observation::JobState { job: "1".into(), state: Some("A".into()), terminal, ends: 1, runs: vec![] };
-        let history = history(vec![submitted], vec![seen], Dump::Jobs);
-        assert_eq!(states_since(&history, from_us).get("A"), expected, "{terminal} {later_us}");
+fn most_of_the_last_jobs_must_be_done() {
+    let (done, failed, lost) = (Some("DONE"), Some("FAILED"), None);
+    for (states, holds) in [
+        (&[failed, failed, failed, done, done][..], true),
+        (&[done, done, done, failed, failed], false),
+        (&[done, lost, lost], false),
+        (&[done, failed], false),
+        (&[], false),
+    ] {
+        let jobs = states.iter().zip(0..).map(|(state, at)| {
+            let (job, state) = (format!("job-{at}"), state.map(str::to_owned));
+            let submitted = submit(&job, &job, at, Outcome::Ok);
+            (submitted, Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] })
+        });
+        let (submitted, seen) = jobs.unzip();
+        assert_eq!(last_not_done(&history(submitted, seen, Dump::Jobs), "done", 3).is_none(), holds, "{states:?}");
     }
 }
 
