@@ -142,9 +142,8 @@ pub(super) fn expected(check: &Check) -> String {
         names::SCALES_IN => format!("the autoscaler of {of} removes pods after the load, down to its minimum"),
         names::SCALE_UP_PACE => format!("the autoscaler of {of} adds pods at the promised rate"),
         names::SCALES_OUT => format!("the autoscaler of {of} adds pods up to its maximum"),
-        names::CLIENT_RECOVERS | names::SERVICE_RECOVERS => {
-            format!("{} served again once all pods are ready", who(check.subject.as_ref()))
-        }
+        names::CLIENT_RECOVERS => format!("{} able to write once all pods are ready", who(check.subject.as_ref())),
+        names::SERVICE_RECOVERS => format!("{} served again once all pods are ready", who(check.subject.as_ref())),
         names::SERVED_AGAIN => after(&format!("{} served again in time", who(check.subject.as_ref()))),
         names::SERVED_BY_RELEASE => "no pod of the previous release still answers".to_owned(),
         names::SERVICE_ANSWERS => during(&format!("the Service {of} answers")),
