@@ -3,10 +3,10 @@
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use async_nats::Client;
+use async_nats::{Client, RequestError, RequestErrorKind};
 use serde_json::{Value, json};
 
 use super::{DATA, META, Meta, refusal, typed};
@@ -14,6 +14,8 @@ use crate::output;
 
 /// Bytes per chunk.
 const CHUNK: usize = 128 * 1024;
+
+const RESEND_AFTER: Duration = Duration::from_millis(50);
 
 /// The backup to restore, and overrides of its configuration.
 pub struct Request {
@@ -72,9 +74,23 @@ async fn send(client: &Client, deliver: &str, path: &Path, timeout: Duration) ->
             return Ok(bytes);
         }
         bytes += chunk.len();
-        request_checked(client, deliver, chunk, timeout)
+        send_chunk(client, deliver, &chunk, timeout)
             .await
             .with_context(|| format!("the upload failed at {bytes} bytes"))?;
+    }
+}
+
+/// In a cluster, the subscription to `deliver` may reach the client's server later than the response that names it. A
+/// chunk without responders was not delivered, so it is sent again until the `timeout`.
+async fn send_chunk(client: &Client, deliver: &str, chunk: &[u8], timeout: Duration) -> Result<()> {
+    let until = Instant::now() + timeout;
+    loop {
+        let Err(error) = request_checked(client, deliver, chunk.to_vec(), timeout).await else { return Ok(()) };
+        let kind = error.downcast_ref::<RequestError>().map(RequestError::kind);
+        if kind != Some(RequestErrorKind::NoResponders) || Instant::now() >= until {
+            return Err(error);
+        }
+        tokio::time::sleep(RESEND_AFTER).await;
     }
 }
 
