@@ -60,7 +60,12 @@ spec:
           command: [sh, -c]
           args:
             # A starting pod is not the primary until Patroni labels it.
-            - python3 /etc/patroni/role.py on_start replica && exec patroni /etc/patroni/patroni.yml
+            # Patroni 3.0 must not be PID 1: it would log from a SIGCHLD handler, which can deadlock.
+            - |
+              python3 /etc/patroni/role.py on_start replica || exit 1
+              patroni /etc/patroni/patroni.yml &
+              trap 'kill $!; wait $!; exit $?' TERM
+              wait $!
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

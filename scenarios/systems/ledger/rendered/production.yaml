@@ -498,7 +498,7 @@
         "containers": [
           {
             "args": [
-              "python3 /etc/patroni/role.py on_start replica && exec patroni /etc/patroni/patroni.yml"
+              "python3 /etc/patroni/role.py on_start replica || exit 1\npatroni /etc/patroni/patroni.yml &\ntrap 'kill $!; wait $!; exit $?' TERM\nwait $!\n"
             ],
             "command": [
               "sh",

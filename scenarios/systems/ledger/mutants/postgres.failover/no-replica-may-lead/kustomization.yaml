@@ -20,4 +20,6 @@ patches:
             python3 /etc/patroni/role.py on_start replica || exit 1
             cp /etc/patroni/patroni.yml /tmp/patroni.yml
             [ "$POD_NAME" = postgres-0 ] || echo 'tags: {nofailover: true}' >> /tmp/patroni.yml
-            exec patroni /tmp/patroni.yml
+            patroni /tmp/patroni.yml &
+            trap 'kill $!; wait $!; exit $?' TERM
+            wait $!
