@@ -176,7 +176,7 @@ fn judge(
     check.broken(finding(attempts.filter(|it| it.group.as_ref() == behind).find_map(|it| it.error.clone())))
 }
 
-/// Checks that most new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
+/// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
 /// later than the gateway, so a bad sample is followed by others `until` the limit. `part` names the finished fleet.
 async fn check_new_jobs(
     ctx: &ScenarioContext,
@@ -186,10 +186,13 @@ async fn check_new_jobs(
     until: Instant,
 ) -> Result<(), Error> {
     let name = pipeline.name.as_str();
-    let failure_in = |histories: &Histories| last_not_done(histories.of(name)?, &pipeline.done_state, SAMPLE);
+    let failure_in = |histories: &Histories| {
+        last_not_done(histories.of(name)?, &pipeline.done_state, SAMPLE, FAILED_WITHOUT_FAULT_PERCENT)
+    };
     let (mut failure, mut samples) = (failure_in(histories), 1);
-    while failure.is_some() && Instant::now() < until {
-        ctx.note(format!("most new jobs of {name} do not succeed yet (sample {samples})"));
+    // The first sample may be from the first seconds, even if reading it took until the limit.
+    while failure.is_some() && (samples == 1 || Instant::now() < until) {
+        ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;
         samples += 1;
         let (part, clients) = (format!("{part}-s{samples}"), vec![Client::Jobs(pipeline)]);
@@ -202,7 +205,11 @@ async fn check_new_jobs(
     }
     let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
     let check = ctx.check(names::NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
-    ctx.record(failure.map_or_else(|| check.held(Finding::AsExpected), |finding| check.broken(finding)));
+    ctx.record(match failure {
+        None => check.held(Finding::AsExpected),
+        Some(finding @ Finding::Insufficient { .. }) => check.unknown(finding),
+        Some(finding) => check.broken(finding),
+    });
     Ok(())
 }
 

@@ -114,9 +114,9 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
     })
 }
 
-/// The states of the `last` accepted jobs, unless more than half of them are `done`. A job without a state counts as
-/// `unknown`.
-pub fn last_not_done(history: &History, done: &str, last: u64) -> Option<Finding> {
+/// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
+/// job without a state counts as `unknown`. The finding is [`Finding::Insufficient`] if one of them was not looked up.
+pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent: u64) -> Option<Finding> {
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
     accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
     accepted.truncate(usize::try_from(last).unwrap_or(usize::MAX));
@@ -126,7 +126,11 @@ pub fn last_not_done(history: &History, done: &str, last: u64) -> Option<Finding
         *states.entry(state.to_owned()).or_default() += 1;
     }
     let of = accepted.len() as u64;
-    (states.values().sum::<u64>() * 2 >= of).then_some(Finding::JobsNotDone { of, states, late: 0, limit_us: 0 })
+    let fails = of == 0 || states.values().sum::<u64>() * 100 > of * may_fail_percent;
+    fails.then(|| match accepted.iter().find(|(job, _)| !ends.contains_key(job)) {
+        Some((job, _)) => Finding::insufficient(Shortfall::NotLookedUp { job: (*job).to_owned() }),
+        None => Finding::JobsNotDone { of, states, late: 0, limit_us: 0 },
+    })
 }
 
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {

@@ -92,10 +92,11 @@ fn a_job_is_done_only_in_the_promised_state_and_time() {
 }
 
 #[test]
-fn most_of_the_last_jobs_must_be_done() {
+fn only_the_allowed_share_of_the_last_jobs_may_fail() {
     let (done, failed, lost) = (Some("DONE"), Some("FAILED"), None);
     for (states, holds) in [
-        (&[failed, failed, failed, done, done][..], true),
+        (&[failed, failed, failed, done, done, done][..], true),
+        (&[done, done, failed], false),
         (&[done, done, done, failed, failed], false),
         (&[done, lost, lost], false),
         (&[done, failed], false),
@@ -107,8 +108,14 @@ fn most_of_the_last_jobs_must_be_done() {
             (submitted, Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] })
         });
         let (submitted, seen) = jobs.unzip();
-        assert_eq!(last_not_done(&history(submitted, seen, Dump::Jobs), "done", 3).is_none(), holds, "{states:?}");
+        assert_eq!(last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).is_none(), holds, "{states:?}");
     }
+}
+
+#[test]
+fn a_last_job_that_was_not_looked_up_has_not_failed() {
+    let history = history(vec![submit("a", "a", 0, Outcome::Ok)], vec![], Dump::Jobs);
+    assert!(matches!(last_not_done(&history, "done", 4, 25), Some(Finding::Insufficient { .. })));
 }
 
 #[test]
