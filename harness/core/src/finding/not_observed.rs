@@ -84,6 +84,14 @@ pub enum NotObserved {
     RelabelingsLeftOut { labels: Vec<String> },
     /// A run tests one backup for each type of store, and chose this one.
     OtherBackupTested { backup: String },
+    /// A scenario tests one store of a type, and chose this one.
+    OtherStoreTested { store: String },
+    /// A scenario kills the workers of one pipeline, and chose this one.
+    OtherPipelineTested { pipeline: String },
+    /// A pod was refused in a server-side dry run, for a reason that is not under test.
+    DryRunRefused { message: String },
+    /// The folder at this path does not build, so a command got the run's rendered manifests instead.
+    OtherFolderApplied { path: String },
     /// CPU load cannot make the autoscaler add pods.
     NotScaledByLoad,
     /// There is no claim to test with.

@@ -124,6 +124,16 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::OtherBackupTested { backup } => {
             return format!("only the contract's first backup of each type of store is tested, which is {backup}");
         }
+        NotObserved::OtherStoreTested { store } => {
+            return format!("the scenario tests only one store of this type, {store}");
+        }
+        NotObserved::OtherPipelineTested { pipeline } => {
+            return format!("the scenario kills only the workers of one pipeline, {pipeline}");
+        }
+        NotObserved::DryRunRefused { message } => return format!("a pod was refused in a dry run: {message}"),
+        NotObserved::OtherFolderApplied { path } => {
+            return format!("{path} does not build, so the command applied the run's rendered manifests instead");
+        }
         NotObserved::NotScaledByLoad => "the autoscaler has no target for CPU utilization, or no room to add pods",
         NotObserved::NoSeries { alert } => {
             return format!("no target exports a metric of the alert {alert}, so it can never fire");
