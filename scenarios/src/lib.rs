@@ -46,6 +46,7 @@ pub mod running;
 pub mod security;
 pub mod steps;
 pub mod troubleshooting;
+mod untested;
 pub mod volumes;
 pub mod worker;
 pub mod workload;

@@ -6,6 +6,7 @@ use super::answers::EtcdStatus;
 use crate::nats::members::Members;
 use crate::nats::quorum_loss::{await_restart, victims};
 use crate::running;
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{self, Served};
 use crate::workload::{Client, Fleet, Histories, Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -58,9 +59,14 @@ struct Etcd<'a> {
 }
 
 impl<'a> Etcd<'a> {
+    /// The first etcd that can be tested, or else why the first cannot.
     fn of(deployment: Deployment<'a>) -> Result<Self, Inapplicable> {
-        let store = deployment.stores().find(|store| store.kind == StoreKind::Etcd);
-        let store = store.ok_or(Inapplicable::NoStore { store_type: StoreType::Etcd })?;
+        let stores = deployment.stores().filter(|store| store.kind == StoreKind::Etcd);
+        let first = stores.map(|store| Self::of_store(deployment, store)).min_by_key(Result::is_err);
+        first.unwrap_or(Err(Inapplicable::NoStore { store_type: StoreType::Etcd }))
+    }
+
+    fn of_store(deployment: Deployment<'a>, store: &'a Store) -> Result<Self, Inapplicable> {
         let name = &store.name.value;
         let workload = deployment.workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Inapplicable::NoWorkload { store: name.clone() })?;
@@ -109,6 +115,7 @@ impl Scenario for MemberLoss {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let etcd = Etcd::of(ctx.deployment()).map_err(|_| Error::harness("no etcd that can lose a member"))?;
+        record_other_stores(ctx, etcd.store, Tested::Failover);
         let (control, fleet) = start_load(ctx, Load::every_ms(20)).await?;
         let pods = ready::pods_of(etcd.workload, &ctx.view().snapshot());
         let members = Members::of_pods(etcd.workload, pods.iter().map(|pod| pod.name_any()));

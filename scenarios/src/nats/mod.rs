@@ -50,14 +50,16 @@ struct JetStream<'a> {
 }
 
 impl<'a> JetStream<'a> {
+    /// The first cluster with an objective, preferring one that can lose a server.
     fn of(deployment: Deployment<'a>) -> Option<Self> {
-        deployment.stores().find_map(|store| match &store.kind {
+        let promised = deployment.stores().filter_map(|store| match &store.kind {
             StoreKind::NatsJetstream { servers, stream_replicas, streams, .. } => {
                 let objective = deployment.consensus(&store.name.value)?;
                 Some(Self { store, objective, streams, replicas: *stream_replicas, servers: *servers })
             }
             _ => None,
-        })
+        });
+        promised.min_by_key(|jetstream| jetstream.replicas < 3)
     }
 
     /// Applies if there is a JetStream cluster with enough replicas to survive losing one.

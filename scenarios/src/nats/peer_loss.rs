@@ -6,6 +6,7 @@ use super::checks::{self, Window};
 use super::members::Members;
 use super::peers::NatsStatus;
 use super::{AT_WORK, JetStream, LOAD};
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::{Fleet, start_load};
 use gauntlet_chaos::hold::HoldContainer;
 use gauntlet_core::contract::Deployment;
@@ -35,6 +36,7 @@ impl Scenario for PeerLoss {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let jetstream = JetStream::of(ctx.deployment()).ok_or_else(|| Error::harness("no JetStream cluster"))?;
+        record_other_stores(ctx, jetstream.store, Tested::Failover);
         let (control, fleet) = start_load(ctx, LOAD).await?;
         let Some(members) = Members::of(ctx, jetstream, &fleet).await? else { return Ok(()) };
         let answer = checks::stream_replicas(ctx, jetstream, &fleet).await?;

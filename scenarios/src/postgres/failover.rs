@@ -4,6 +4,7 @@
 
 use super::members::{Answers, Members};
 use super::roles::{self, Disorder, State};
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Fleet, Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -130,6 +131,7 @@ impl Scenario for Failover {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let terms = terms(ctx.deployment()).ok_or_else(|| Error::harness("no PostgreSQL with replicas"))?;
+        record_other_stores(ctx, terms.store, Tested::Failover);
         let members = Members::of(ctx, terms.store)?;
         let Some(primary) = await_primary(ctx, &members, &terms).await else { return Ok(()) };
         if terms.allowance.is_some_and(|allowance| allowance.plain_percent == 0.0) {

@@ -1,6 +1,7 @@
 //! `postgres.restart`: every pod of a database is force-deleted. The replacement pods must serve again, with every
 //! committed transaction.
 
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{self, Served};
 use crate::workload::{Load, start_load};
 use gauntlet_chaos::replace::{KillPods, PodId};
@@ -41,6 +42,7 @@ impl Scenario for Restart {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let deployment = ctx.deployment();
         let store = subject(deployment).ok_or_else(|| Error::harness("no PostgreSQL"))?;
+        record_other_stores(ctx, store, Tested::Durability);
         let workload = deployment.workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness("the contract has no workload for it"))?;
         let promise = store.durability().map_or(expectation::KEEPS_DATA.id, |promise| promise.as_str());

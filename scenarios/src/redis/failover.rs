@@ -6,6 +6,7 @@ use super::live::Members;
 use super::replication;
 use super::settings;
 use super::topology::{self, Node, Topology};
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Load, now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -28,9 +29,11 @@ pub struct Failover;
 /// Successes of every client that show that it is served again.
 const AT_WORK: u64 = 50;
 
+/// The first cluster with a failover objective, preferring one that can be tested.
 fn subject(deployment: Deployment<'_>) -> Option<(&Store, &Objective)> {
     let clusters = deployment.stores().filter(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
-    clusters.filter_map(|store| Some((store, deployment.failover(&store.name.value)?))).next()
+    let promised = clusters.filter_map(|store| Some((store, deployment.failover(&store.name.value)?)));
+    promised.min_by_key(|(store, _)| store.cli.is_empty())
 }
 
 impl Scenario for Failover {
@@ -54,6 +57,7 @@ impl Scenario for Failover {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let (store, objective) = subject(ctx.deployment()).ok_or_else(|| Error::harness("no Redis Cluster"))?;
+        record_other_stores(ctx, store, Tested::Failover);
         let members = Members::of(ctx, store)?;
         if !replication::check(ctx).await? {
             return Ok(());

@@ -52,8 +52,8 @@ impl Scenario for WorkerLoss {
         let deployment = ctx.deployment();
         let pipeline = subject(deployment).ok_or_else(|| Error::harness("there are no workers"))?;
         let client = pipeline.name.value.as_str();
-        let promise = pipeline.promise.as_ref().map_or(expectation::REPLACES.id, |promise| promise.as_str());
-        let promise = deployment.contract.objectives.jobs.as_ref().map_or(promise, |jobs| jobs.promise.as_str());
+        record_other_pipelines(ctx, client);
+        let promise = promise(deployment, pipeline);
         let check = ctx.check(names::INTERRUPTED_RUNS_REPEATED, promise).about(Subject::client(client));
         let load = Load::every_ms(20);
         let (control, mut fleet) = start_load(ctx, load).await?;
@@ -77,6 +77,20 @@ impl Scenario for WorkerLoss {
         }
         ctx.record(check.with_outcome(interrupted.outcome(), Finding::InterruptedJobs(interrupted)));
         Ok(())
+    }
+}
+
+fn promise<'a>(deployment: Deployment<'a>, pipeline: &'a Pipeline) -> &'a str {
+    let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
+    of_objective.or(pipeline.promise.as_ref()).map_or(expectation::REPLACES.id, |promise| promise.as_str())
+}
+
+/// Reports the pipelines with workers other than the `tested` one as not judged.
+fn record_other_pipelines(ctx: &ScenarioContext, tested: &str) {
+    for other in ctx.deployment().pipelines().filter(|it| !it.workers.is_empty() && it.name.value != tested) {
+        let check = ctx.check(names::INTERRUPTED_RUNS_REPEATED, promise(ctx.deployment(), other));
+        let reason = NotObserved::OtherPipelineTested { pipeline: tested.to_owned() };
+        ctx.record(check.about(Subject::client(&other.name.value)).not_judged(Finding::not_observed(reason)));
     }
 }
 
