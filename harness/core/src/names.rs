@@ -59,6 +59,7 @@ names! {
     JOBS_DONE = "jobs-done",
     LOG_ARCHIVED = "log-archived",
     MAJORITY_SERVED = "majority-served",
+    LIMITS_APPLIED = "limits-applied",
     MANIFESTS_ACCEPTED = "manifests-accepted",
     MANIFESTS_CONSISTENT = "manifests-consistent",
     MAXIMUM_STARTS = "maximum-starts",

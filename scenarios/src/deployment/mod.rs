@@ -1,6 +1,7 @@
 //! The deployment itself, without any fault: whether it is what the contract says, and whether it comes up and stays so.
 
 mod conformance;
+mod limits;
 mod manifests;
 mod ports;
 mod ready;

@@ -3,6 +3,7 @@
 //!
 //! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
 
+use super::limits;
 use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::redis::replication;
 use crate::running::{self, Instance, Running};
@@ -87,6 +88,8 @@ impl Scenario for Ready {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.without_fault();
         ctx.phase(Phase::Observe);
+        // First, since the clients' pods may fill a quota.
+        limits::check(ctx).await?;
         if ctx.workloads.is_empty() {
             let has_cron_jobs = ctx.deployed_objects().iter().any(|object| object["kind"] == "CronJob");
             if !has_cron_jobs {

@@ -23,6 +23,7 @@ mod secrets;
 mod stores;
 mod workload;
 
+pub use rules::admitted_resources;
 pub use stores::{Setting, settings};
 
 use crate::check::{Check, CheckResult, Situation, Subject};
@@ -87,11 +88,7 @@ impl<'a> Context<'a> {
     /// Converts an object's comparison to a check result. `None` if the contract names no promise.
     fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
         let check = Check::new(self.scenario, name, promise?.as_str());
-        let check = check.about(subject).when(Situation::NoFault);
-        let Comparison { properties, differences } = compared;
-        let is_same = differences.is_empty();
-        let finding = Finding::Conformance { properties, differences };
-        Some(if is_same { check.held(finding) } else { check.broken(finding) })
+        Some(compared.result(&check.about(subject).when(Situation::NoFault)))
     }
 }
 
@@ -103,6 +100,13 @@ struct Comparison {
 }
 
 impl Comparison {
+    fn result(self, check: &Check) -> CheckResult {
+        let Self { properties, differences } = self;
+        let is_same = differences.is_empty();
+        let finding = Finding::Conformance { properties, differences };
+        if is_same { check.held(finding) } else { check.broken(finding) }
+    }
+
     /// A comparison that reports a missing object.
     fn missing(what: impl Display) -> Self {
         let mut comparison = Self::default();

@@ -1,8 +1,9 @@
 //! Rules around the workloads: disruption budgets, autoscalers, quotas and default limits.
 
 use super::{Comparison, Context};
-use crate::check::{CheckResult, Subject};
+use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
+use crate::contract::workload::Resources;
 use crate::finding::PropertyValue;
 use crate::lint::default_of;
 use crate::manifests::list;
@@ -100,6 +101,25 @@ fn of_quota(context: &Context<'_>, promised: &Quota) -> Comparison {
     comparison
 }
 
+/// Compares the `resources` that admission gave a container without any with the promised defaults.
+pub fn admitted_resources(check: &Check, promised: &Resources, resources: &Value) -> CheckResult {
+    let mut comparison = Comparison::default();
+    for (property, expected, of, resource) in defaults(promised) {
+        comparison.quantity(property, expected, &resources[of][resource]);
+    }
+    comparison.result(check)
+}
+
+/// Each default as its property, its promised amount, and the two keys below a container's `resources`.
+fn defaults(expected: &Resources) -> [(&str, &str, &str, &str); 4] {
+    [
+        ("default CPU request", expected.cpu_request.as_str(), "requests", "cpu"),
+        ("default CPU limit", expected.cpu_limit.as_str(), "limits", "cpu"),
+        ("default memory request", expected.memory_request.as_str(), "requests", "memory"),
+        ("default memory limit", expected.memory_limit.as_str(), "limits", "memory"),
+    ]
+}
+
 fn of_limits(context: &Context<'_>, promised: &Limits) -> Comparison {
     let namespace = promised.namespace.as_str();
     let ranges = context.manifests.of_kind("LimitRange").filter(|range| range.namespace() == namespace);
@@ -109,13 +129,7 @@ fn of_limits(context: &Context<'_>, promised: &Limits) -> Comparison {
         return Comparison::missing("LimitRange for containers");
     }
     let mut comparison = Comparison::default();
-    let expected = &promised.default;
-    for (property, expected, of, resource) in [
-        ("default CPU request", &expected.cpu_request, "requests", "cpu"),
-        ("default CPU limit", &expected.cpu_limit, "limits", "cpu"),
-        ("default memory request", &expected.memory_request, "requests", "memory"),
-        ("default memory limit", &expected.memory_limit, "limits", "memory"),
-    ] {
+    for (property, expected, of, resource) in defaults(&promised.default) {
         // Which of several defaults applies is not defined, so all must be as promised.
         let mut found = items.iter().filter_map(|item| default_of(item, of, resource)).peekable();
         if found.peek().is_none() {

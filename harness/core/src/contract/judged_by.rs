@@ -49,6 +49,7 @@ impl Deployment<'_> {
         let replicas = replicas.map(|workload| (workload.replicas_promise.as_ref(), CONFORMANCE));
         let listening = self.workloads().filter(|workload| workload.kind.is_serving() && !workload.ports.is_empty());
         let listening = listening.map(|workload| (workload.promise.as_ref(), "deployment.ready"));
+        let limits = self.limits().map(|it| (it.promise.as_ref(), "deployment.ready"));
         let network = contract.network.iter();
         let network = network.filter(|it| super::deployment::exists(&it.overlays, self.overlay_name));
         let network = network.map(|it| (Some(&it.promise), "network.matrix"));
@@ -70,6 +71,7 @@ impl Deployment<'_> {
             .chain(symptoms)
             .chain(procedures)
             .chain(listening)
+            .chain(limits)
             .collect()
     }
 

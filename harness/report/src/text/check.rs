@@ -109,6 +109,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::MIGRATION_WORKS => "every step of the migration works".to_owned(),
         names::METRIC_THERE => format!("the metric {of} exists"),
         names::MIGRATION_COMPLETES => format!("an interrupted migration by {of} is completed by another run"),
+        names::LIMITS_APPLIED => format!("a container without resources gets the promised defaults in {of}"),
         names::MUTUAL_TLS => format!("{of} serves only clients with a certificate, over TLS"),
         names::NAMES_COVERED => format!("certificates of {of} cover the names by which clients know it"),
         names::NOTHING_ACKNOWLEDGED => during("nothing is acknowledged"),

@@ -1,0 +1,88 @@
+//! Checks that LimitRanges apply, by creating a pod without requests and limits in a server-side dry run. The manifests
+//! alone do not show the result: the cluster may have other LimitRanges, or webhooks that set resources.
+
+use gauntlet_cluster::access::error_message;
+use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
+use gauntlet_core::conformance::admitted_resources;
+use gauntlet_core::contract::workload::Resources;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::finding::NotObserved;
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names};
+use gauntlet_engine::ScenarioContext;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, PostParams};
+use serde_json::{Value, json};
+
+/// The name of the pod and of its container.
+const NAME: &str = "gauntlet-limits";
+
+/// Parts of the messages with which Kubernetes' LimitRanger refuses a pod.
+const OF_LIMIT_RANGER: [&str; 2] = [" usage per ", " max limit to request ratio per "];
+
+/// Records a result for each namespace with promised defaults.
+///
+/// # Errors
+/// The API server could not be reached.
+pub async fn check(ctx: &ScenarioContext) -> Result<(), Error> {
+    for limits in ctx.deployment().limits().collect::<Vec<_>>() {
+        let (namespace, Some(promise)) = (limits.namespace.as_str(), &limits.promise) else { continue };
+        let check = ctx.check(names::LIMITS_APPLIED, promise.as_str()).when(Situation::NoFault);
+        let admitted = dry_run(ctx, namespace).await?;
+        ctx.record(judge(&check.about(Subject::object(namespace)), &limits.default, admitted));
+    }
+    Ok(())
+}
+
+/// The `resources` that the container would get, or why the pod would be refused.
+async fn dry_run(ctx: &ScenarioContext, namespace: &str) -> Result<Result<Value, String>, Error> {
+    let container = agent_pod::container(NAME, ctx.cluster().agent_image());
+    let pod = json!({
+        "metadata": {"name": NAME, "labels": {AGENT_LABEL: "limits"}},
+        "spec": {"automountServiceAccountToken": false, "securityContext": agent_pod::security(), "containers": [container]},
+    });
+    let pod: Pod = serde_json::from_value(pod).with_context(|| "cannot build a pod without resources")?;
+    let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), namespace);
+    let pod = match api.create(&PostParams { dry_run: true, ..PostParams::default() }, &pod).await {
+        Err(error @ kube::Error::Api(_)) => return Ok(Err(error_message(&error))),
+        created => created.with_context(|| format!("cannot check the default limits of the namespace {namespace}"))?,
+    };
+    // A webhook may have added sidecars.
+    let container = pod.spec.into_iter().flat_map(|spec| spec.containers).find(|it| it.name == NAME);
+    Ok(Ok(json!(container.and_then(|it| it.resources))))
+}
+
+fn judge(check: &Check, promised: &Resources, admitted: Result<Value, String>) -> CheckResult {
+    match admitted {
+        Ok(resources) => admitted_resources(check, promised, &resources),
+        Err(message) if OF_LIMIT_RANGER.iter().any(|part| message.contains(part)) => {
+            check.broken(Finding::message(message))
+        }
+        Err(message) => check.not_judged(Finding::not_observed(NotObserved::DryRunRefused { message })),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome::{Broken, Held, NotJudged};
+
+    #[test]
+    fn a_container_must_get_the_promised_defaults_and_be_allowed_to_have_them() {
+        let promised = json!({"cpuRequest": "100m", "cpuLimit": "1", "memoryRequest": "1Gi", "memoryLimit": "2Gi"});
+        let promised: Resources = serde_json::from_value(promised).unwrap();
+        let with_limits = |limits: Value| Ok(json!({"requests": {"cpu": "0.1", "memory": "1Gi"}, "limits": limits}));
+        for (admitted, expected) in [
+            (with_limits(json!({"cpu": "1000m", "memory": "2Gi"})), Held),
+            (with_limits(json!({"cpu": "1", "memory": "2G"})), Broken),
+            (with_limits(json!({"cpu": "1"})), Broken),
+            (Ok(Value::Null), Broken),
+            (Err("maximum cpu usage per Pod is 500m, but limit is 1"), Broken),
+            (Err("cpu max limit to request ratio per Pod is 4, but provided ratio is 10.000000"), Broken),
+            (Err("exceeded quota: compute, requested: pods=1"), NotJudged),
+        ] {
+            let check = Check::new("deployment.ready", names::LIMITS_APPLIED, "limits");
+            let result = judge(&check, &promised, admitted.clone().map_err(str::to_owned));
+            assert_eq!(result.outcome, expected, "{admitted:?}");
+        }
+    }
+}
