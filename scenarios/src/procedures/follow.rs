@@ -154,13 +154,17 @@ impl<'a> Commands<'a> {
     async fn run_all(&self, procedure: &Procedure) -> Result<bool, Error> {
         for command in &procedure.commands {
             let arguments = procedure.arguments(command, |value| self.value(value)).map_err(Error::input)?;
-            let folder = match applied_folder(&arguments) {
-                Some(path) => Some(self.manifests(procedure, command, path).await?),
-                None => None,
-            };
+            let (mut folder, mut unbuilt) = (None, None);
+            if let Some(path) = applied_folder(&arguments) {
+                unbuilt = (!self.builds(procedure, command, path).await?).then(|| path.to_owned());
+                folder = Some(self.manifests(procedure, path)?);
+            }
             let folder = folder.as_ref().map_or(self.ctx.contract_folder(), TempDir::path);
             let ended = self.run(procedure, &arguments, folder).await?;
-            if !self.record(&self.check(procedure, names::COMMAND_WORKS, command), ended) {
+            let check = self.check(procedure, names::COMMAND_WORKS, command);
+            if let (Some(path), Some(0)) = (unbuilt, ended.exit_code) {
+                self.ctx.record(check.not_judged(Finding::not_observed(NotObserved::OtherFolderApplied { path })));
+            } else if !self.record(&check, ended) {
                 return Ok(false);
             }
         }
@@ -183,13 +187,16 @@ impl<'a> Commands<'a> {
         has_worked
     }
 
-    /// Checks that the documented folder builds, as `kubectl apply -k` would first, and creates a folder at that path
-    /// with the deployed manifests. A build failure is a separate finding: the run rendered the folder without
-    /// `kubectl`'s restrictions.
-    async fn manifests(&self, procedure: &Procedure, command: &str, path: &str) -> Result<TempDir, Error> {
+    /// Checks that the documented folder builds, as `kubectl apply -k` would first. A build failure is a separate
+    /// finding: the run rendered the folder without `kubectl`'s restrictions.
+    async fn builds(&self, procedure: &Procedure, command: &str, path: &str) -> Result<bool, Error> {
         let build = ["kustomize", path].map(str::to_owned);
         let built = self.run(procedure, &build, self.ctx.contract_folder()).await?;
-        self.record(&self.check(procedure, names::OVERLAY_BUILDS, command), built);
+        Ok(self.record(&self.check(procedure, names::OVERLAY_BUILDS, command), built))
+    }
+
+    /// Creates a folder that has the deployed manifests at the documented `path`.
+    fn manifests(&self, procedure: &Procedure, path: &str) -> Result<TempDir, Error> {
         let objects = self.ctx.deployed_objects();
         let objects = match procedure.expect {
             Effect::RolledOut(_) => manifests::released(objects, &self.ctx.deployment().contract.images),

@@ -10,6 +10,7 @@ mod follow;
 mod groups;
 mod manifests;
 
+use crate::workload::now_us;
 use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
@@ -56,24 +57,26 @@ impl Scenario for ProceduresPrinted {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let others = OnceLock::new();
         let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
+        let (control, mut writers) = Writers::start_with(ctx, &others, control, Load::LIGHT).await?;
         let situation = Situation::ProceduresFollowed;
         let check = ctx.check(names::STEADY_STATE, expectation::RESTARTS.id).when(situation.clone());
+        // Healing undoes the procedures, so all clients must recover before it.
         let observe = async {
             let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
             if is_steady {
                 fleet.await_service(SERVED, SERVED_WITHIN).await?;
-                // Healing undoes the procedures.
                 fleet.check_recovery().await?;
             }
-            Ok(is_steady)
+            let recovered_us = now_us();
+            Writers::conclude(writers.take(), Some(is_steady)).await?;
+            Ok(recovered_us)
         };
         let observed = ctx.with_fault(Commands::new(ctx).await?, &control, observe).await?;
         let histories = fleet.finish().await?;
         if let Some(observed) = &observed {
-            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
+            let window = TimeWindow { from_us: observed.injected_us, to_us: observed.seen };
             checks::services_served(ctx, &histories, &situation, window, LIMIT);
         }
-        Writers::conclude(writers, observed.map(|observed| observed.seen)).await
+        Writers::conclude(writers, None).await
     }
 }
