@@ -66,6 +66,12 @@ fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
     }
 }
 
+#[test]
+fn the_headline_counts_accepted_failures() {
+    let run = run(&["a"], |_| {}, with(Outcome::Accepted));
+    assert_eq!(headline(&of(&run)).unwrap(), "1 of 1 promises of this overlay judged; 1 of them broken, accepted");
+}
+
 /// A check that held after an unproven fault does not count.
 #[test]
 fn a_promise_does_not_hold_after_an_unproven_fault() {
@@ -100,7 +106,7 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
         let run = run(&["a", "b"], both, with(Outcome::Held).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
-        assert_eq!(headline(&of(&run)).unwrap().ends_with(", 1 of them partly judged"), expected == partly);
+        assert_eq!(headline(&of(&run)).unwrap().ends_with("; 1 of them partly judged"), expected == partly);
     }
 }
 

@@ -218,6 +218,7 @@ impl Trial<'_> {
                 return writers.finish(false).await.map(drop);
             };
             let cut = self.cut(cuts.last().copied()).await?;
+            ctx.note(format!("a disk lost the unsynced writes of the last {} ms", cut.lost_us / 1000));
             cuts.push(cut);
             let is_conclusive =
                 self.stores.iter().all(|store| cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)));

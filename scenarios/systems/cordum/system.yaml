@@ -923,7 +923,7 @@ accepted:
   - promise: settings.reload
     check: procedures.printed/command-works
     subject: kubectl exec -n cordum deployment/cordum-api-gateway -- redis-cli -h redis -p 6379 DEL cfg:system:default
-    reason: the gateway's image has no redis-cli, and Redis serves neither without TLS nor without a password (finding 20)
+    reason: Redis serves neither without TLS nor without a password, and the gateway's real image has no redis-cli (finding 20)
     link: FINDINGS.md#finding-20
   - promise: troubleshooting.api-key
     check: troubleshooting.symptoms/symptom-shows

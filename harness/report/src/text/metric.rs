@@ -12,7 +12,7 @@ pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
         names::LATENCY_P50 => "p50 latency".to_owned(),
         names::LATENCY_P95 => "p95 latency".to_owned(),
         names::LATENCY_P99 => "p99 latency".to_owned(),
-        names::PODS_AT_MOST => "peak replicas".to_owned(),
+        names::PODS_AT_MOST => "peak desired replicas".to_owned(),
         names::POLICY_ENFORCEMENT_TIME => "policy enforcement time".to_owned(),
         names::REPLICAS_CURRENT_TIME => "replica catch-up time".to_owned(),
         names::RESTORE_TIME_AFTER_DELETION => "restore time after data deletion".to_owned(),

@@ -13,6 +13,9 @@ pub const CONFIGURED: &str = "configured, not proven";
 
 const PARTLY: &str = "partly judged";
 
+/// The label of a promise whose failures are all accepted.
+const ACCEPTED: &str = "broken, accepted";
+
 /// The label of a promise's result.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
     match result {
@@ -20,7 +23,7 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
         PromiseResult::HeldInPart { .. } | PromiseResult::HeldWithout { .. } => PARTLY,
         PromiseResult::Configured { .. } => CONFIGURED,
         PromiseResult::Broken { .. } => "broken",
-        PromiseResult::Accepted { .. } => "broken, accepted",
+        PromiseResult::Accepted { .. } => ACCEPTED,
         PromiseResult::NotJudged(NotJudged::Unconfirmed) => "unconfirmed",
         PromiseResult::NotJudged(_) => "not judged",
     }
@@ -80,9 +83,9 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
     let of_them = |label: &str| match promises.iter().filter(|it| word(&it.result) == label).count() {
         0 => String::new(),
-        count => format!(", {count} of them {label}"),
+        count => format!("; {count} of them {label}"),
     };
-    let caveats = of_them(PARTLY) + &of_them(CONFIGURED);
+    let caveats = [ACCEPTED, PARTLY, CONFIGURED].map(of_them).concat();
     (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{caveats}"))
 }
 

@@ -147,6 +147,8 @@ fn seen(one: &Asked, serves_right_certificate: bool) -> Seen {
 /// The name of the property that a probe tests.
 fn property(one: &Asked) -> String {
     let who = match one.question.credentials {
+        // Such a port may well serve HTTP, for metrics.
+        Credentials::PlainText if !one.question.is_promised => "the store's own protocol without TLS",
         Credentials::PlainText => "clients without TLS",
         Credentials::NoCertificate => "clients without a certificate",
         Credentials::OtherAuthority => "clients with a certificate of another authority",
