@@ -2,11 +2,12 @@
 //! of the other stores run too and lose nothing, so their promises would otherwise count as held.
 
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::{Finding, Subject, names};
 use gauntlet_engine::ScenarioContext;
+use std::collections::BTreeSet;
+use std::iter::repeat;
 use std::mem::discriminant;
 
 /// What a scenario tests of a store.
@@ -27,24 +28,25 @@ pub fn record_other_stores(ctx: &ScenarioContext, store: &Store, tested: Tested)
     }
 }
 
-/// The name and the promise of each other store of the type that promises what is `tested`.
+/// The name of each other store of the type, with each of its promises about what is `tested`.
 fn other_stores<'a>(deployment: Deployment<'a>, store: &Store, tested: Tested) -> Vec<(&'a str, &'a str)> {
     let of_type = deployment.stores().filter(|other| discriminant(&other.kind) == discriminant(&store.kind));
     let others = of_type.filter(|other| other.name.value != store.name.value);
-    others.filter_map(|other| Some((other.name.as_str(), promise(deployment, other, tested)?.as_str()))).collect()
+    others.flat_map(|other| repeat(other.name.as_str()).zip(promises(deployment, other, tested))).collect()
 }
 
-fn promise<'a>(deployment: Deployment<'a>, store: &'a Store, tested: Tested) -> Option<&'a Ref> {
+fn promises<'a>(deployment: Deployment<'a>, store: &'a Store, tested: Tested) -> BTreeSet<&'a str> {
     let name = store.name.as_str();
-    match tested {
-        Tested::Failover => {
-            let consensus = deployment.consensus(name).map(|it| &it.promise);
-            // An etcd is tested without an objective too.
-            let of_etcd = store.promise.as_ref().filter(|_| store.kind == StoreKind::Etcd);
-            deployment.failover(name).map(|it| &it.promise).or(consensus).or(of_etcd)
-        }
-        Tested::Durability => store.durability(),
-    }
+    let own = [store.promise.as_ref(), store.durability_promise.as_ref()];
+    let objectives =
+        [deployment.failover(name).map(|it| &it.promise), deployment.consensus(name).map(|it| &it.promise)];
+    let promises = match (tested, &store.kind) {
+        (Tested::Durability, _) => own.to_vec(),
+        (Tested::Failover, StoreKind::Postgres { .. }) => objectives.to_vec(),
+        // The other types have no restart scenario.
+        (Tested::Failover, _) => [own, objectives].concat(),
+    };
+    promises.into_iter().flatten().map(|promise| promise.as_str()).collect()
 }
 
 #[cfg(test)]
@@ -75,7 +77,7 @@ stores:
   - {<<: *db, name: users}
   - {<<: *db, name: logs}
   - {<<: *db, name: locks, kind: etcd}
-  - {<<: *db, name: leases, kind: etcd}
+  - {<<: *db, name: leases, kind: etcd, durabilityPromise: fails-over}
 steadyState: {within: 5m}
 objectives:
   failover:
@@ -90,7 +92,7 @@ objectives:
             ("orders", Tested::Durability, &[("users", "keeps"), ("logs", "keeps")][..]),
             ("orders", Tested::Failover, &[("users", "fails-over")]),
             ("users", Tested::Failover, &[]),
-            ("locks", Tested::Failover, &[("leases", "keeps")]),
+            ("locks", Tested::Failover, &[("leases", "fails-over"), ("leases", "keeps")]),
         ] {
             let others = other_stores(deployment, deployment.store(store).unwrap(), tested);
             assert_eq!(others, expected, "{store} {tested:?}");

@@ -16,8 +16,9 @@ use serde_json::{Value, json};
 /// The name of the pod and of its container.
 const NAME: &str = "gauntlet-limits";
 
-/// Parts of the messages with which Kubernetes' LimitRanger refuses a pod.
-const OF_LIMIT_RANGER: [&str; 2] = [" usage per ", " max limit to request ratio per "];
+/// Parts of the messages with which Kubernetes' LimitRanger refuses a container. Bounds for whole pods are left out:
+/// the deployment's pods may have more containers.
+const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Container "];
 
 /// Records a result for each namespace with promised defaults.
 ///
@@ -76,8 +77,9 @@ mod tests {
             (with_limits(json!({"cpu": "1", "memory": "2G"})), Broken),
             (with_limits(json!({"cpu": "1"})), Broken),
             (Ok(Value::Null), Broken),
-            (Err("maximum cpu usage per Pod is 500m, but limit is 1"), Broken),
-            (Err("cpu max limit to request ratio per Pod is 4, but provided ratio is 10.000000"), Broken),
+            (Err("maximum cpu usage per Container is 500m, but limit is 1"), Broken),
+            (Err("cpu max limit to request ratio per Container is 4, but provided ratio is 10.000000"), Broken),
+            (Err("minimum cpu usage per Pod is 200m, but request is 100m"), NotJudged),
             (Err("exceeded quota: compute, requested: pods=1"), NotJudged),
         ] {
             let check = Check::new("deployment.ready", names::LIMITS_APPLIED, "limits");

@@ -6,6 +6,7 @@ use super::checks::{self, Window};
 use super::members::Members;
 use super::quorum_loss::await_restart;
 use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::{Served, messages, refusals, served};
 use crate::workload::fleet::Histories;
 use crate::workload::{Fleet, Load, now_us, start_load};
@@ -45,6 +46,7 @@ impl Scenario for Partition {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let jetstream = JetStream::of(ctx.deployment()).ok_or_else(|| Error::harness("no JetStream cluster"))?;
+        record_other_stores(ctx, jetstream.store, Tested::Failover);
         let (control, fleet) = start_load(ctx, PINNED).await?;
         let Some(members) = Members::of(ctx, jetstream, &fleet).await? else { return Ok(()) };
         let experiment = Experiment { ctx, jetstream, members, fleet, control };

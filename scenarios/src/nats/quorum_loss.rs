@@ -6,6 +6,7 @@ use super::checks::{self, Window};
 use super::members::Members;
 use super::{AT_WORK, JetStream, LOAD, LOST_QUORUM};
 use crate::running::{self, Running};
+use crate::untested::{Tested, record_other_stores};
 use crate::workload::checks::refusals;
 use crate::workload::{now_us, start_load};
 use gauntlet_chaos::hold::HoldContainer;
@@ -42,6 +43,7 @@ impl Scenario for QuorumLoss {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let jetstream = JetStream::of(ctx.deployment()).ok_or_else(|| Error::harness("no JetStream cluster"))?;
+        record_other_stores(ctx, jetstream.store, Tested::Failover);
         let (control, fleet) = start_load(ctx, LOAD).await?;
         let Some(members) = Members::of(ctx, jetstream, &fleet).await? else { return Ok(()) };
         checks::stream_replicas(ctx, jetstream, &fleet).await?;

@@ -115,7 +115,8 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
 }
 
 /// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
-/// job without a state counts as `unknown`. The finding is [`Finding::Insufficient`] if one of them was not looked up.
+/// job without a state counts as `unknown`. The finding is [`Finding::Insufficient`] if it depends on jobs that
+/// were not looked up.
 pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent: u64) -> Option<Finding> {
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
     accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
@@ -126,11 +127,14 @@ pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent:
         *states.entry(state.to_owned()).or_default() += 1;
     }
     let of = accepted.len() as u64;
-    let fails = of == 0 || states.values().sum::<u64>() * 100 > of * may_fail_percent;
-    fails.then(|| match accepted.iter().find(|(job, _)| !ends.contains_key(job)) {
-        Some((job, _)) => Finding::insufficient(Shortfall::NotLookedUp { job: (*job).to_owned() }),
-        None => Finding::JobsNotDone { of, states, late: 0, limit_us: 0 },
-    })
+    let is_too_many = |jobs: u64| of == 0 || jobs * 100 > of * may_fail_percent;
+    let unread: Vec<&str> = accepted.iter().map(|(job, _)| *job).filter(|job| !ends.contains_key(job)).collect();
+    let not_done: u64 = states.values().sum();
+    if is_too_many(not_done.saturating_sub(unread.len() as u64)) {
+        return Some(Finding::JobsNotDone { of, states, late: 0, limit_us: 0 });
+    }
+    let job = unread.first().filter(|_| is_too_many(not_done))?;
+    Some(Finding::insufficient(Shortfall::NotLookedUp { job: (*job).to_owned() }))
 }
 
 fn ends(history: &History) -> BTreeMap<&str, End<'_>> {

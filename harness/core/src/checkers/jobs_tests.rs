@@ -114,8 +114,13 @@ fn only_the_allowed_share_of_the_last_jobs_may_fail() {
 
 #[test]
 fn a_last_job_that_was_not_looked_up_has_not_failed() {
-    let history = history(vec![submit("a", "a", 0, Outcome::Ok)], vec![], Dump::Jobs);
-    assert!(matches!(last_not_done(&history, "done", 4, 25), Some(Finding::Insufficient { .. })));
+    for (state_of_other, is_open) in [("done", true), ("failed", false)] {
+        let (job, state) = ("b".to_owned(), Some(state_of_other.to_owned()));
+        let seen = vec![Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] }];
+        let submitted = vec![submit("a", "a", 0, Outcome::Ok), submit("b", "b", 1, Outcome::Ok)];
+        let finding = last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).unwrap();
+        assert_eq!(matches!(finding, Finding::Insufficient { .. }), is_open, "{state_of_other}");
+    }
 }
 
 #[test]
