@@ -131,7 +131,13 @@ impl Start<'_> {
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
             let present = problems(self.workloads, &snapshot, &existing);
-            let certain = startup.certain(Instant::now(), self.workloads, &snapshot, &present);
+            let mut certain = Vec::new();
+            for problem in startup.certain(Instant::now(), self.workloads, &snapshot, &present) {
+                let met = met_delays(self.cluster, &problem, &snapshot, &[]).await;
+                if !startup.is_excused(Instant::now(), &problem, &met) {
+                    certain.push(problem);
+                }
+            }
             if !certain.is_empty() {
                 return Ok(certain);
             }

@@ -19,6 +19,7 @@ mod setup_fails;
 live_test::main_of_waiting_tests![
     ordinary_user::an_ordinary_user_gets_the_verdicts_of_demanding_scenarios,
     init::a_broken_unconfirmed_promise_fails_only_once_confirmed,
+    manifests::a_pod_that_exits_until_a_cached_nxdomain_expires_has_started,
     outside::clients_are_answered_over_every_protocol,
     outside::another_certificate_than_that_of_the_ingress_is_found,
     outside::a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,

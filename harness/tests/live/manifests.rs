@@ -73,6 +73,41 @@ pub fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
     assert_says(&ended, 1, &["mute", "held: hardly any request to web fails during the rolling restart"]);
 }
 
+/// The worker exits until the name of the database resolves, and first asks before the database runs.
+const TOO_EARLY: &str = "apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: shop}
+spec:
+  serviceName: db
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      initContainers: [{name: recover, image: busybox, command: [sleep, '4']}]
+      containers: [{name: db, image: busybox, command: [sleep, 1d]}]
+---
+{apiVersion: v1, kind: Service, metadata: {name: db, namespace: shop}, spec: {clusterIP: None, selector: {app: db}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: worker, namespace: shop}
+spec:
+  selector: {matchLabels: {app: worker}}
+  template:
+    metadata: {labels: {app: worker}}
+    spec:
+      initContainers: [{name: find-db, image: busybox, command: [nslookup, db-0.db.shop.svc.cluster.local]}]
+      containers: [{name: worker, image: busybox, command: [sleep, 1d]}]
+";
+
+pub fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
+    live_test::require_root();
+    let place = Place::new();
+    std::fs::write(place.path("shop.yaml"), TOO_EARLY).expect("the manifests can be written");
+    let ended = place.gauntlet(&["run", "shop.yaml", "--dns-ttl", "30", "--smoke"]);
+    assert_says(&ended, 0, &["2 passed"]);
+}
+
 pub fn a_dangling_reference_fails_the_deployment() {
     live_test::require_root();
     let ended = ended(&Place::new(), &shop("setings"), "deployment.ready");

@@ -30,7 +30,7 @@ pub use references::Existing;
 use crate::ready::is_ready;
 use crate::view::Snapshot;
 use creators::Creators;
-use gauntlet_core::finding::StartupCause;
+use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
 use kube::ResourceExt;
 use std::collections::HashMap;
@@ -63,6 +63,9 @@ const STILL_FOR: Duration = Duration::from_secs(60);
 /// How long pods may stay unchanged when only endless jobs remain.
 const ENDLESS_FOR: Duration = Duration::from_secs(5);
 
+/// The longest time for which a cluster's DNS caches an answer.
+const DNS_CACHED_FOR: Duration = Duration::from_secs(30);
+
 /// Restarts before the third crash.
 const RESTARTS: i32 = 2;
 
@@ -83,6 +86,9 @@ pub struct Startup {
     begun: Option<Instant>,
     /// The pods' last observed state, and when it last changed.
     last_change: Option<(Vec<PodState>, Instant)>,
+    /// The stale DNS answers that have excused a crash loop, and when the last of them has expired.
+    stale_answers: Vec<Delay>,
+    stale_until: Option<Instant>,
 }
 
 /// How often each container has restarted, by pod and container.
@@ -131,6 +137,9 @@ impl Startup {
         } else if self.starting.take().is_some() || self.restarts.is_none() {
             self.restarts = Some(restarts(snapshot));
         }
+        if self.restarts.is_some() && self.stale_until.is_some_and(|until| now < until) {
+            self.restarts = Some(restarts(snapshot));
+        }
         self.since.retain(|key, _| problems.iter().any(|problem| key_of(problem) == *key));
         let mut certain = Vec::new();
         for problem in problems {
@@ -140,6 +149,21 @@ impl Startup {
             }
         }
         certain
+    }
+
+    /// Whether a problem that seemed certain may still resolve: a program may exit until DNS stops giving it stale
+    /// answers. Crashes then count again once those have expired. `met` are the delays of the problem's pod.
+    pub fn is_excused(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
+        if !matches!(problem.cause, StartupCause::CrashLoop { .. }) {
+            return false;
+        }
+        for answer in met.iter().filter(|delay| delay.kind == DelayKind::DnsCache) {
+            if !self.stale_answers.contains(answer) {
+                self.stale_answers.push(answer.clone());
+                self.stale_until = Some(now + DNS_CACHED_FOR);
+            }
+        }
+        self.stale_until.is_some_and(|until| now < until)
     }
 
     /// The restart counts at the last change, if the starting workloads have stalled: a crash loop then has no

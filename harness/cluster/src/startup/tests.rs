@@ -71,6 +71,22 @@ fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
 }
 
 #[test]
+fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired() {
+    for (kind, expected) in [(DelayKind::DnsCache, Some(71)), (DelayKind::ImagePull, Some(11))] {
+        let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true));
+        let met = [Delay { kind, of: "db.shop.svc".to_owned(), us: 9 }];
+        let is_certain = |(at, restarts): &(u64, i32)| {
+            let (now, snapshot) = (start + seconds(*at), snapshot(&waiting("CrashLoopBackOff", *restarts), true));
+            let problems = problems(&workloads, &snapshot, &Existing::default());
+            let certain = startup.certain(now, &workloads, &snapshot, &problems);
+            certain.iter().any(|problem| !startup.is_excused(now, problem, &met))
+        };
+        let found = [(0, 1), (11, 2), (12, 2), (31, 3), (45, 3), (71, 4)].into_iter().find(is_certain);
+        assert_eq!(found.map(|(at, _)| at), expected, "{kind:?}");
+    }
+}
+
+#[test]
 fn a_crash_loop_is_certain_once_starting_workloads_stall() {
     let crash = |restarts| waiting("CrashLoopBackOff", restarts);
     let (one, two, three) = (crash(1), crash(2), crash(3));
