@@ -12,6 +12,7 @@ use gauntlet_core::checks::input::{
     self, Consumer, Jobs, LoadClient, LoadControl, Messages, NeedsQuorum, Refusals, Revisions, Service, Transactions,
     Writes,
 };
+use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{Percent, RequestLimits};
 use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::micros;
@@ -60,7 +61,7 @@ pub fn acknowledged_to(
             let promise = store.durability().map_or(promise, |promise| promise.as_str());
             messages(ctx, histories, name, promise);
         }
-        Client::Jobs(_) => jobs(ctx, histories, name, None, promise),
+        Client::Jobs(_) => jobs(ctx, histories, name, None, promise_of_jobs(ctx.deployment(), promise)),
         // They write nothing.
         Client::Services(_) => {}
     }
@@ -93,7 +94,7 @@ pub fn synced_data(
 }
 
 /// Checks that every accepted job finished once and was not rerun needlessly: if the `faults` windows are known, reruns
-/// that they do not explain count too. Uses the objective's promise, if there is one.
+/// that they do not explain count too.
 pub fn jobs(
     ctx: &ScenarioContext,
     histories: &Histories,
@@ -101,10 +102,13 @@ pub fn jobs(
     faults: Option<Vec<TimeWindow>>,
     promise: &str,
 ) {
-    let objective = ctx.deployment().contract.objectives.jobs.as_ref();
-    let promise = objective.map_or(promise, |jobs| jobs.promise.as_str());
     let check = ctx.check("jobs", promise).about(Subject::client(client));
     histories.check(ctx, CheckInput::Jobs(Jobs { check, client: client.to_owned(), faults }));
+}
+
+/// The promise of the contract's objective for jobs, or `otherwise`.
+fn promise_of_jobs<'a>(deployment: Deployment<'a>, otherwise: &'a str) -> &'a str {
+    deployment.contract.objectives.jobs.as_ref().map_or(otherwise, |jobs| jobs.promise.as_str())
 }
 
 /// Whether every accepted job has ended once and in the promised state, without a time limit. Results have the situation of `check`.
@@ -251,6 +255,8 @@ pub struct Served<'a> {
 
 /// Checks that a client was never without success for longer than is allowed.
 pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served: Served<'_>) {
+    let is_pipeline = ctx.deployment().pipelines().any(|pipeline| pipeline.name.value == served.client);
+    let stores = ctx.deployment().stores().map(|store| store.name.value.clone());
     let input = input::Unavailability {
         check,
         client: served.client.to_owned(),
@@ -259,6 +265,7 @@ pub fn served(ctx: &ScenarioContext, histories: &Histories, check: Check, served
         limit_us: micros(served.limit),
         metric: served.metric.map(str::to_owned),
         pods: if histories.load.looks_up { ctx.pod_addresses() } else { vec![] },
+        depends_on: if is_pipeline && histories.load.looks_up { stores.collect() } else { vec![] },
     };
     histories.check(ctx, CheckInput::Unavailability(input));
 }

@@ -91,6 +91,26 @@ pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl F
     worst.unwrap_or_else(|| check(history, from_us, to_us, 0, &select))
 }
 
+/// Every gap of every group that begins in the window, among the attempts that `select` picks.
+pub fn all_gaps(
+    history: &History,
+    window: TimeWindow,
+    select: impl Fn(&Attempt) -> bool,
+) -> Vec<(Option<&OperationGroup>, Gap)> {
+    let mut by_group: BTreeMap<Option<&OperationGroup>, Vec<&Attempt>> = BTreeMap::new();
+    for attempt in history.attempts.iter().filter(|attempt| select(attempt)) {
+        by_group.entry(attempt.group.as_ref()).or_default().push(attempt);
+    }
+    // Attempts without a group count only where there are no groups.
+    if by_group.len() > 1 {
+        by_group.remove(&None);
+    }
+    let of_group = |(group, attempts): (_, Vec<&Attempt>)| {
+        gaps(&attempts, window.from_us, window.to_us).into_iter().map(move |gap| (group, gap))
+    };
+    by_group.into_iter().flat_map(of_group).collect()
+}
+
 /// The number of failed requests out of a total.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Share {
@@ -148,6 +168,20 @@ const IDLE_US: u64 = 2_000_000;
 fn measure(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Availability {
     let begun_inside = |attempt: &&&Attempt| attempt.invoked.wall_us <= to_us;
     let inside_with = |outcome| attempts.iter().filter(begun_inside).filter(|a| a.outcome == outcome).count() as u64;
+    let gaps = gaps(attempts, from_us, to_us);
+    // The first of several that are equally long.
+    let mut longest_gap = gaps.iter().rev().copied().max_by_key(Gap::length_us).unwrap_or_default();
+    longest_gap.untried_us = longest_untried(attempts, &longest_gap);
+    Availability {
+        ok: gaps.len() as u64 - 1,
+        failed: inside_with(Outcome::Refused) + inside_with(Outcome::Failed),
+        unknown: inside_with(Outcome::Unknown),
+        longest_gap,
+    }
+}
+
+/// The times before, between and after the successes in the span: one more than there are successes.
+fn gaps(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Vec<Gap> {
     let mut successes: Vec<u64> = attempts
         .iter()
         .filter(|attempt| attempt.is_ok())
@@ -159,21 +193,9 @@ fn measure(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Availability {
     let inside = successes.partition_point(|at| *at <= to_us);
     // A gap that begins in the span lasts until the success that ends it, wherever that is.
     let end = successes.get(inside).copied().unwrap_or_else(|| last_activity(attempts).max(to_us));
-    let mut longest_gap = Gap { from_us, to_us: from_us, untried_us: 0 };
-    let mut last = from_us;
-    for next in successes[..inside].iter().copied().chain([end]) {
-        if next.saturating_sub(last) > longest_gap.length_us() {
-            longest_gap = Gap { from_us: last, to_us: next, untried_us: 0 };
-        }
-        last = next;
-    }
-    longest_gap.untried_us = longest_untried(attempts, &longest_gap);
-    Availability {
-        ok: inside as u64,
-        failed: inside_with(Outcome::Refused) + inside_with(Outcome::Failed),
-        unknown: inside_with(Outcome::Unknown),
-        longest_gap,
-    }
+    let begins = std::iter::once(from_us).chain(successes[..inside].iter().copied());
+    let ends = successes[..inside].iter().copied().chain([end]);
+    begins.zip(ends).map(|(from_us, to_us)| Gap { from_us, to_us, untried_us: 0 }).collect()
 }
 
 fn last_activity(attempts: &[&Attempt]) -> u64 {

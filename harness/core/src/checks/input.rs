@@ -54,7 +54,9 @@ impl CheckInput {
             Self::Messages(input) => vec![&input.client],
             Self::Consumer(input) => vec![&input.client],
             Self::Jobs(input) => vec![&input.client],
-            Self::Unavailability(input) => vec![&input.client],
+            Self::Unavailability(input) => {
+                std::iter::once(&input.client).chain(&input.depends_on).map(String::as_str).collect()
+            }
             Self::Failures(input) => vec![&input.client],
             Self::Cuts(input) => vec![&input.client],
             Self::Latency(input) => vec![&input.client],
@@ -140,6 +142,9 @@ pub struct Unavailability {
     /// Addresses of the ready members, to compare with the client's DNS lookups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodAddress>,
+    /// Clients of the stores behind what this client uses. Their DNS lookups count as its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub depends_on: Vec<String>,
 }
 
 /// Checks the number of requests that servers cut off, leaving their outcome unknown to the client.

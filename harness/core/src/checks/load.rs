@@ -5,6 +5,7 @@ use super::input::{
     Service, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Unit};
+use crate::checkers::availability::Gap;
 use crate::checkers::dns;
 use crate::checkers::{Anomalies, Anomaly, Conclusion, Counted, Shortfall};
 use crate::checkers::{
@@ -162,8 +163,8 @@ impl Jobs {
 }
 
 impl Unavailability {
-    pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+    pub(super) fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> CheckResult {
+        let Some(history) = histories(&self.client) else { return self.check.unknown(no_history(&self.client)) };
         let concerned = |attempt: &Attempt| match (&self.groups, &attempt.group) {
             (None, _) => true,
             (Some(groups), Some(group)) => groups.contains(group),
@@ -184,25 +185,48 @@ impl Unavailability {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
             return self.check.unknown(Finding::insufficient(shortfall));
         }
-        let (us, limit_us) = (worst.longest_gap.length_us(), self.limit_us);
+        let of_stores = self.depends_on.iter().filter_map(|client| histories(client));
+        let with_lookups: Vec<&History> = std::iter::once(history).chain(of_stores).collect();
+        let mut reported = (group, worst.longest_gap);
+        if self.stale_name(&with_lookups, &worst.longest_gap).is_some() {
+            // Stale DNS must not hide a shorter gap that has another cause.
+            let gaps = availability::all_gaps(history, self.window, concerned).into_iter();
+            let too_long = gaps.filter(|(_, gap)| gap.length_us() > self.limit_us);
+            let unexplained = too_long.filter(|(_, gap)| self.stale_name(&with_lookups, gap).is_none());
+            reported = unexplained.max_by_key(|(_, gap)| gap.length_us()).unwrap_or(reported);
+        }
+        let result = self.judge(history, reported, self.stale_name(&with_lookups, &reported.1));
+        let (seconds, limit) = (worst.longest_gap.length_us() as f64 / 1e6, self.limit_us as f64 / 1e6);
+        self.metric.iter().map(|id| Metric::seconds(id, seconds).limit(limit)).fold(result, CheckResult::with)
+    }
+
+    /// The DNS name without whose stale answers a gap would not have exceeded the limit, and how long it was stale.
+    fn stale_name<'h>(&self, histories: &[&'h History], gap: &Gap) -> Option<(&'h str, u64)> {
+        let excess_us = gap.length_us().checked_sub(self.limit_us).filter(|us| *us > 0)?;
+        let stale = histories.iter().filter_map(|history| dns::stalest(history, &self.pods, gap));
+        stale.max_by_key(|(_, stale_us)| *stale_us).filter(|(_, stale_us)| *stale_us >= excess_us)
+    }
+
+    fn judge(
+        &self,
+        history: &History,
+        (group, gap): (Option<&OperationGroup>, Gap),
+        stale: Option<(&str, u64)>,
+    ) -> CheckResult {
+        let (us, limit_us) = (gap.length_us(), self.limit_us);
         let (client, group_named) = match group {
             // One client queries many Services, so report the Service's name.
             Some(OperationGroup::Service(name)) => (name.clone(), None),
             _ => (self.client.clone(), group.cloned()),
         };
-        let stale = dns::stalest(history, &self.pods, &worst.longest_gap);
-        let finding = match stale.filter(|(_, stale_us)| us > limit_us && us.saturating_sub(*stale_us) <= limit_us) {
+        let finding = match stale {
             Some((name, stale_us)) => Finding::StaleAddress { client, name: name.to_owned(), us, stale_us, limit_us },
             None => Finding::Unavailable { client, group: group_named, us, limit_us },
         };
-        let result = if us <= limit_us {
-            self.check.held(finding)
-        } else {
-            let past_us = worst.longest_gap.from_us.saturating_add(limit_us);
-            self.check.broken(finding).at_moment(moment(history, &self.client, past_us, group))
-        };
-        let metric = self.metric.iter().map(|id| Metric::seconds(id, us as f64 / 1e6).limit(limit_us as f64 / 1e6));
-        metric.fold(result, CheckResult::with)
+        if us <= limit_us {
+            return self.check.held(finding);
+        }
+        self.check.broken(finding).at_moment(moment(history, &self.client, gap.from_us.saturating_add(limit_us), group))
     }
 }
 

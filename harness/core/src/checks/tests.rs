@@ -121,6 +121,7 @@ fn shard(name: &str) -> OperationGroup {
 fn unavailability(groups: Option<Vec<OperationGroup>>) -> CheckInput {
     CheckInput::Unavailability(Unavailability {
         pods: vec![],
+        depends_on: vec![],
         check: check("served"),
         client: "redis".into(),
         groups,
@@ -152,18 +153,42 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     assert_eq!((outcomes(&other), other.results[0].metrics.len()), (vec![Outcome::Unknown], 0));
 }
 
+/// The finding for a client of a member that is ready at a new address from `back_us` on. The client that
+/// `looked_up` still got the old one at 3.4 s.
+fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, depends_on: &[&str]) -> Finding {
+    let (name, addresses) = ("r-1.redis".to_owned(), vec!["10.0.0.1".to_owned()]);
+    let mut other = History::default();
+    let observations = if looked_up == "redis" { &mut history.observations } else { &mut other.observations };
+    observations.push(Observation::Lookup { name, addresses, at_us: 3_400_000 });
+    let CheckInput::Unavailability(input) = unavailability(None) else { unreachable!() };
+    let pods = vec![PodAddress { pod: "r-1".into(), address: Some("10.0.0.2".into()), since_us: back_us }];
+    let depends_on = depends_on.iter().map(|client| (*client).to_owned()).collect();
+    let input = Unavailability { pods, depends_on, ..input };
+    let result = input.check(|client| Some(if client == "redis" { &history } else { &other }));
+    assert_eq!(result.outcome, Outcome::Broken);
+    result.finding
+}
+
 #[test]
 fn stale_dns_is_blamed_only_if_it_explains_the_excess() {
-    for (back_us, is_cause) in [(1_500_000, true), (3_000_000, false)] {
-        let mut history = interrupted();
-        let (name, addresses) = ("r-1.redis".to_owned(), vec!["10.0.0.1".to_owned()]);
-        history.observations.push(Observation::Lookup { name, addresses, at_us: 3_400_000 });
-        let CheckInput::Unavailability(input) = unavailability(None) else { unreachable!() };
-        let pods = vec![PodAddress { pod: "r-1".into(), address: Some("10.0.0.2".into()), since_us: back_us }];
-        let result = Unavailability { pods, ..input }.check(Some(&history));
-        assert_eq!(result.outcome, Outcome::Broken);
-        assert_eq!(matches!(result.finding, Finding::StaleAddress { .. }), is_cause, "{:?}", result.finding);
+    for (back_us, looked_up, depends_on, is_cause) in [
+        (1_500_000, "redis", &[][..], true),
+        (3_000_000, "redis", &[], false),
+        (1_500_000, "store", &["store"], true),
+        (1_500_000, "store", &[], false),
+    ] {
+        let finding = finding_with_stale_dns(interrupted(), back_us, looked_up, depends_on);
+        assert_eq!(matches!(finding, Finding::StaleAddress { .. }), is_cause, "{finding:?}");
     }
+}
+
+#[test]
+fn stale_dns_does_not_hide_a_shorter_gap_with_another_cause() {
+    let mut history = interrupted();
+    history.attempts[38..50].iter_mut().for_each(|attempt| attempt.outcome = OperationOutcome::Failed);
+    let expected =
+        Finding::Unavailable { client: "redis".into(), group: Some(shard("a")), us: 1_300_000, limit_us: 1_000_000 };
+    assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), expected);
 }
 
 fn cuts(limit: u64) -> CheckInput {
