@@ -493,6 +493,12 @@ impl Finding {
         Self::InManifest { mistake: Box::new(mistake) }
     }
 
+    /// A workload that does not start, for a cause that concerns none of its pods.
+    pub fn not_started(cause: StartupCause) -> Self {
+        let cause = Box::new(cause);
+        Self::NotStarted { pod: None, container: None, cause, log: vec![], may_be_too_early: false, delays: vec![] }
+    }
+
     pub fn not_observed(reason: NotObserved) -> Self {
         Self::NotObserved { reason }
     }
@@ -648,6 +654,11 @@ pub enum StartupCause {
 }
 
 impl StartupCause {
+    /// Whether a ResourceQuota refuses the pods. Only the API's message tells that from other refusals.
+    pub fn is_quota(&self) -> bool {
+        matches!(self, Self::PodsRefused { message } if message.contains("exceeded quota"))
+    }
+
     /// Whether the image name is invalid, so that neither waiting nor another cluster helps.
     pub fn has_invalid_image_name(&self) -> bool {
         matches!(self, Self::Image { reason, .. } if reason == "InvalidImageName")

@@ -275,18 +275,15 @@ impl RunModel {
     /// The reason, link and end date with which a failure is accepted.
     fn acceptance(&self, result: &CheckResult) -> Option<String> {
         let mut entries = self.header.iter().flat_map(|header| &header.accepted);
-        let entry = entries.find(|accepted| accepted.covers(&result.check));
-        let entry = entry.filter(|_| result.outcome == Outcome::Accepted)?;
-        let until = entry.until.as_ref().map(|until| format!("until {until}"));
-        let parts = [Some(entry.reason.clone()), entry.link.clone(), until];
-        Some(parts.into_iter().flatten().collect::<Vec<String>>().join(", "))
+        let entry = entries.find(|accepted| accepted.accepts(result));
+        entry.filter(|_| result.outcome == Outcome::Accepted).map(text::promise::acceptance)
     }
 
     /// Whether an accepted failure was checked and all of its checks held.
     fn holds_again(&self, accepted: &Accepted) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let mut checks = checks.filter(|result| accepted.covers(&result.check)).peekable();
-        checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Held)
+        !accepted.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Held)
     }
 
     /// The suffix for *passed* if none of the deployment's own programs ran.

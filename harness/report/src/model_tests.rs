@@ -206,6 +206,7 @@ fn duplicate_remarks_appear_once_in_every_report() {
 fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let accepted = Accepted {
+        cause: None,
         promise: "redis.failover".into(),
         subject: None,
         check: None,
@@ -337,8 +338,15 @@ fn an_accepted_failure_is_named_with_its_check_and_subject() {
         (Some("pod.kill/messages-intact"), Some("nats"), "jobs (pod.kill/messages-intact of nats)"),
     ] {
         let (check, subject) = (check.map(str::to_owned), subject.map(str::to_owned));
-        let accepted =
-            Accepted { promise: "jobs".into(), check, subject, reason: String::new(), link: None, until: None };
+        let accepted = Accepted {
+            promise: "jobs".into(),
+            check,
+            subject,
+            cause: None,
+            reason: String::new(),
+            link: None,
+            until: None,
+        };
         assert_eq!(scope(&accepted), expected);
     }
 }

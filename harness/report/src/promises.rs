@@ -1,6 +1,7 @@
 //! The result of each promise in a run: held, broken, or not judged with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
+use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::event::Promised;
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};
@@ -35,7 +36,7 @@ pub enum PromiseResult<'a> {
     /// Broken, which is known and accepted.
     Accepted {
         failure: &'a CheckResult,
-        reason: &'a str,
+        entry: Option<&'a Accepted>,
     },
     NotJudged(NotJudged<'a>),
 }
@@ -143,8 +144,7 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     }
     if let Some(failure) = first(Outcome::Accepted) {
         let mut entries = run.header.iter().flat_map(|header| &header.accepted);
-        let reason = entries.find(|entry| entry.covers(&failure.check)).map_or("", |entry| &entry.reason);
-        return PromiseResult::Accepted { failure, reason };
+        return PromiseResult::Accepted { failure, entry: entries.find(|entry| entry.accepts(failure)) };
     }
     let held = seen.iter().filter(|(outcome, result)| result.outcome == Outcome::Held && is_proven(outcome));
     // The program that was absent, for each check that held.

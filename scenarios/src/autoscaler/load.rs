@@ -146,14 +146,15 @@ impl Target {
         };
         let ready = view.until(&format!("all pods of {name} to be ready"), READY_WITHIN, progress, is_ready).await;
         let check = self.check(ctx, names::MAXIMUM_STARTS);
-        let problems = || problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        ctx.record(match ready {
-            Ok(()) => check.held(Finding::AsExpected),
+        let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
+        ctx.record(match (ready, &problems[..]) {
+            (Ok(()), _) => check.held(Finding::AsExpected),
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
-            Err(_) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems()) => {
+            (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
                 check.unknown(timed_out(READY_WITHIN, last_seen))
             }
-            Err(_) => check.broken(timed_out(READY_WITHIN, last_seen)),
+            (Err(_), [only]) if only.cause.is_quota() => check.broken(Finding::not_started(only.cause.clone())),
+            (Err(_), _) => check.broken(timed_out(READY_WITHIN, last_seen)),
         });
     }
 }

@@ -738,6 +738,7 @@ accepted:
     link: FINDINGS.md#finding-15
   - promise: scaling
     check: autoscaler.load/maximum-starts
+    cause: quota
     overlays: [production, printed]
     reason: the quota of CPU has no room for ten Zeus (finding 8)
     link: FINDINGS.md#finding-8

@@ -3,6 +3,8 @@
 use super::deployment::Deployment;
 use super::model::{Only, Ref};
 use crate::check::{Check, CheckResult, Subject};
+use crate::finding::Finding;
+use crate::pattern;
 use crate::remark::Remark;
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
@@ -13,12 +15,15 @@ use serde::{Deserialize, Serialize};
 pub struct AcceptedFailure {
     /// Id of a promise, or of an [expectation](crate::expectation) that no promise covers.
     pub promise: Ref,
-    /// Only this check, such as `redis.failover/replica-takeover`.
+    /// Only this check, such as `redis.failover/replica-takeover`. A `*` matches any text.
     #[serde(default)]
     pub check: Option<String>,
     /// Only checks with this subject, as reports name it.
     #[serde(default)]
     pub subject: Option<String>,
+    /// Only failures with this cause.
+    #[serde(default)]
+    pub cause: Option<FailureCause>,
     #[serde(default)]
     pub overlays: Only,
     pub reason: Located<String>,
@@ -28,6 +33,27 @@ pub struct AcceptedFailure {
     /// The last day on which the failure is accepted, such as `2027-03-31`. After it the promise is judged again.
     #[serde(default)]
     pub until: Option<Located<String>>,
+}
+
+/// A cause that a check can prove, so that other failures of the same check still count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum FailureCause {
+    /// Clients would have been served in time if DNS had not kept the old address of a pod.
+    StaleDns,
+    /// A ResourceQuota refused pods, and nothing else was wrong with their workload.
+    Quota,
+}
+
+impl FailureCause {
+    fn of(finding: &Finding) -> Option<Self> {
+        match finding {
+            Finding::StaleAddress { .. } => Some(Self::StaleDns),
+            Finding::NotStarted { cause, .. } if cause.is_quota() => Some(Self::Quota),
+            _ => None,
+        }
+    }
 }
 
 /// A failure that a run accepts.
@@ -40,6 +66,8 @@ pub struct Accepted {
     pub check: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<FailureCause>,
     pub reason: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
@@ -48,18 +76,28 @@ pub struct Accepted {
 }
 
 impl Accepted {
-    /// Whether a failure of this check is accepted.
+    /// Whether this result is accepted if it is a failure.
+    pub fn accepts(&self, result: &CheckResult) -> bool {
+        self.covers(&result.check) && self.cause.is_none_or(|cause| FailureCause::of(&result.finding) == Some(cause))
+    }
+
+    /// Whether the failure shows only in some runs, so that a run without it does not mean that it is fixed.
+    pub fn is_intermittent(&self) -> bool {
+        self.cause == Some(FailureCause::StaleDns)
+    }
+
+    /// Whether the entry is about this check.
     pub fn covers(&self, check: &Check) -> bool {
         let subject = check.subject.as_ref().and_then(Subject::name);
         self.promise == check.promise
-            && self.check.as_ref().is_none_or(|id| *id == check.id.to_string())
+            && self.check.as_ref().is_none_or(|id| pattern::matches(id, &check.id.to_string()))
             && self.subject.as_ref().is_none_or(|name| subject == Some(name))
     }
 }
 
-/// Marks the result as accepted if one of these entries covers it.
+/// Marks the result as accepted if one of these entries accepts it.
 pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
-    if accepted.iter().any(|one| one.covers(&result.check)) { result.accepted() } else { result }
+    if accepted.iter().any(|one| one.accepts(&result)) { result.accepted() } else { result }
 }
 
 /// Whether a text is a valid ISO 8601 calendar date. Such texts sort chronologically.
@@ -94,6 +132,7 @@ impl Deployment<'_> {
                 promise: entry.promise.value.clone(),
                 check: entry.check.clone(),
                 subject: entry.subject.clone(),
+                cause: entry.cause,
                 reason: entry.reason.value.clone(),
                 link: entry.link.clone(),
                 until,
@@ -106,7 +145,9 @@ impl Deployment<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::check::Outcome;
     use crate::contract::Contract;
+    use crate::finding::StartupCause;
 
     const SHOP: &str = "
 name: shop
@@ -140,11 +181,33 @@ accepted:
     }
 
     #[test]
-    fn an_entry_may_be_for_one_check_only() {
-        let entry = "  - {promise: updates, check: release.restart/restarts, reason: known}\n";
-        let (known, _) = accepted(entry, "base", "2027-01-01");
-        assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
-        assert!(!known[0].covers(&Check::new("release.rollback", "restarts", "updates")));
+    fn an_entry_may_be_for_some_checks_only() {
+        for check in ["release.restart/restarts", "release.restart/*"] {
+            let entry = format!("  - {{promise: updates, check: {check}, reason: known}}\n");
+            let (known, _) = accepted(&entry, "base", "2027-01-01");
+            assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
+            assert!(!known[0].covers(&Check::new("release.rollback", "restarts", "updates")));
+        }
+    }
+
+    #[test]
+    fn an_entry_with_a_cause_accepts_no_other_failure_of_its_check() {
+        let (client, us, limit_us) = (|| "db".to_owned(), 30, 20);
+        let stale = Finding::StaleAddress { client: client(), name: "db-0".into(), us, stale_us: 25, limit_us };
+        let unavailable = Finding::Unavailable { client: client(), group: None, us, limit_us };
+        let refused = |message: &str| Finding::not_started(StartupCause::PodsRefused { message: message.into() });
+        for (cause, finding, expected) in [
+            ("stale-dns", stale.clone(), Outcome::Accepted),
+            ("stale-dns", unavailable, Outcome::Broken),
+            ("quota", refused("pods is forbidden: exceeded quota: shop"), Outcome::Accepted),
+            ("quota", refused("violates PodSecurity"), Outcome::Broken),
+            ("quota", stale, Outcome::Broken),
+        ] {
+            let entry = format!("  - {{promise: updates, cause: {cause}, reason: known}}\n");
+            let (known, _) = accepted(&entry, "base", "2027-01-01");
+            let result = counted(&known, Check::new("release.restart", "served", "updates").broken(finding));
+            assert_eq!(result.outcome, expected, "{cause}: {:?}", result.finding);
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@ use super::check::detail;
 use super::verdict::skipped;
 use super::words::list;
 use crate::promises::{JudgedPromise, NotJudged, PromiseResult};
+use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,9 +49,17 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
         }
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
-        PromiseResult::Accepted { failure, reason } => Some(format!("{reason}; seen: {}", detail(failure))),
+        PromiseResult::Accepted { failure, entry } => {
+            Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), detail(failure)))
+        }
         PromiseResult::NotJudged(reason) => Some(reason_of(reason)),
     }
+}
+
+/// The reason, link and end date with which a failure is accepted.
+pub fn acceptance(entry: &Accepted) -> String {
+    let until = entry.until.as_ref().map(|until| format!("until {until}"));
+    [Some(entry.reason.clone()), entry.link.clone(), until].into_iter().flatten().collect::<Vec<String>>().join(", ")
 }
 
 fn reason_of(reason: &NotJudged<'_>) -> String {

@@ -137,6 +137,9 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::MAXIMUM_STARTS, Finding::TimedOut { last_seen, .. }) => {
             format!("{of} cannot reach its autoscaler's maximum of pods{}", seen(last_seen.as_ref()))
         }
+        (names::MAXIMUM_STARTS, finding @ Finding::NotStarted { .. }) => {
+            format!("{of} cannot reach its autoscaler's maximum of pods: {}", self::finding(finding))
+        }
         (names::SYMPTOM_SHOWS, Finding::TimedOut { after_us, last_seen, .. }) => {
             let (time, seen) = (seconds(*after_us), seen(last_seen.as_ref()));
             format!("the documented cause of `{of}` had not produced it after {time}{seen}")
