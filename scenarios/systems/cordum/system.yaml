@@ -623,13 +623,15 @@ stores:
     port: 6379
     endpoints: [redis.cordum.svc:6379]
     overlays: [base, local, helm]
-  - name: nats
+  - &single-nats
+    name: nats
     kind:
       nats-jetstream: {servers: 1, streamReplicas: 1, streams: [CORDUM_SYS, CORDUM_JOBS], syncInterval: 1s}
     workload: nats
     port: 4222
     endpoints: [nats.cordum.svc:4222]
-    overlays: [base, local, helm]
+    overlays: [base, local]
+  - {<<: *single-nats, durabilityPromise: helm.persistence, overlays: [helm]}
 
 quorums:
   - workload: cordum-nats
@@ -892,16 +894,25 @@ accepted:
   - {<<: *jobs-are-lost, check: node.loss/no-job-lost}
   - {<<: *jobs-are-lost, check: node.freeze/no-job-lost}
   - {<<: *jobs-are-lost, check: node.isolation/no-job-lost}
-  - promise: kubernetes.keeps-data
+  - &power-is-lost
+    promise: helm.persistence
+    check: node.loss/*
     subject: nats
     overlays: [helm]
     reason: a single NATS that loses its power forgets what it has not synced, and a young stream as a whole (finding 45)
     link: FINDINGS.md#finding-45
+  - {<<: *power-is-lost, check: store.power-loss/*}
   - promise: scaling
     check: autoscaler.load/maximum-starts
+    cause: quota
     overlays: [production]
     reason: the quota of CPU has no room for the autoscalers' maximum (finding 18)
     link: FINDINGS.md#finding-18
+  - promise: redis.quorum
+    check: drain.quorum/unavailability
+    cause: stale-dns
+    reason: clients know Redis nodes by name, and DNS may keep the old address of an evicted one for 30 s (finding 49)
+    link: FINDINGS.md#finding-49
   - promise: monitoring
     check: monitoring.scrape/target-scraped
     subject: cordum-nats-monitor
