@@ -43,11 +43,13 @@ data:
       timeout 2 redis-cli --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt \
         --key /etc/redis/tls/tls.key "$@" 2>&1
     }
+  # The probe's `timeoutSeconds` is the only limit, so that a slow answer is reported as a time-out.
   alive.sh: |
     . /etc/redis/conf/cli.sh
-    case "$(ask PING)" in
+    answer=$(cli PING 2>&1)
+    case "$answer" in
       PONG|LOADING*|MASTERDOWN*) exit 0 ;;
-      *) exit 1 ;;
+      *) echo "$answer"; exit 1 ;;
     esac
   # A replica that learns its primary's new address by gossip goes on asking the old one for data
   # (github.com/redis/redis/issues/14633). Following the same primary once more makes it ask the new one.
