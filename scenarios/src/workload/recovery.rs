@@ -23,6 +23,10 @@ use tokio::time::{Instant, sleep_until};
 /// Successes in each group of a client's operations that show its recovery.
 const SAMPLE: u64 = 20;
 
+/// The share of a sample that may fail for the client of a store or pipeline. Some operations fail by design:
+/// transactions conflict, and a consumer finds no message.
+const FAILED_OPERATIONS_PERCENT: u64 = 50;
+
 /// The least time that a client gets to recover, counted from the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 
@@ -69,7 +73,8 @@ impl<'a> Fleet<'a> {
     /// Returns the time waited and the last state if the client does not recover.
     async fn await_recovery(&self, client: Client<'a>) -> Option<(Duration, Stalled)> {
         // Half of the requests to a Service use an old connection, which may work when no new one does.
-        let may_fail_percent = if matches!(client, Client::Services(_)) { FAILED_WITHOUT_FAULT_PERCENT } else { 100 };
+        let is_services = matches!(client, Client::Services(_));
+        let may_fail_percent = if is_services { FAILED_WITHOUT_FAULT_PERCENT } else { FAILED_OPERATIONS_PERCENT };
         let (name, samples) = (client.name(), Mutex::new(Samples::new(may_fail_percent)));
         let look = async || {
             let status = self.status(name).await.map_err(Stalled::NoStatus)?;
@@ -226,7 +231,8 @@ mod tests {
             ("earlier failures do not count", 15, &[(0, 500), (10, 500), (20, 501)], true),
             ("only the old connection works", 15, &[(0, 0), (20, 20), (40, 40)], false),
             ("a good sample follows a bad one", 15, &[(0, 0), (20, 200), (40, 200)], true),
-            ("failures are allowed", 100, &[(0, 0), (20, 200)], true),
+            ("some operations of a store may fail", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 20)], true),
+            ("a store refuses most operations", FAILED_OPERATIONS_PERCENT, &[(0, 0), (20, 200)], false),
         ] {
             let (mut samples, mut is_recovered) = (Samples::new(may_fail_percent), false);
             for (ok, failed) in totals {
