@@ -4,6 +4,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::ops::RangeInclusive;
 
 /// The number from which all choices of a run follow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -27,6 +28,11 @@ impl Seed {
 
     pub fn rng(self) -> StdRng {
         StdRng::seed_from_u64(self.0)
+    }
+
+    /// A uniformly distributed number of a `range`, which must not be empty.
+    pub fn within(self, label: &str, range: RangeInclusive<u32>) -> u32 {
+        self.derive(label).rng().random_range(range)
     }
 
     /// One of `items`, or `None` when there are none. The same seed, label and items give the same choice.

@@ -69,6 +69,8 @@ pub enum Request {
     NetworkRules,
     /// The delays that affected a pod; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
+    /// Makes DNS forget its cached answers.
+    FlushDnsCache,
     /// Tries a connection from inside a pod; the reply is a [`DialResult`].
     Dial(Dial),
     /// Shuts the cluster down.
@@ -172,6 +174,10 @@ impl Client {
 
     pub async fn met_delays(&self, namespace: &str, pod: &str) -> Result<Vec<Delay>> {
         self.ask(&Request::MetDelays { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+    }
+
+    pub async fn flush_dns_cache(&self) -> Result<()> {
+        self.ask(&Request::FlushDnsCache).await
     }
 
     pub async fn dial(&self, dial: Dial) -> Result<DialResult> {
@@ -315,6 +321,10 @@ impl Server {
             Request::NetworkCounters { id } => self.network.counters(&id).await.and_then(value),
             Request::NetworkRules => self.network.rules().await.and_then(value),
             Request::MetDelays { namespace, pod } => value(self.network.met_delays(&namespace, &pod)),
+            Request::FlushDnsCache => {
+                self.network.flush_dns_cache();
+                Ok(Value::Null)
+            }
             Request::Dial(dial) => self.network.dial(&dial).await.and_then(value),
             Request::Shutdown => {
                 self.shutdown.cancel();
@@ -360,6 +370,8 @@ mod tests {
         fn met_delays(&self, _: &str, pod: &str) -> Vec<Delay> {
             vec![Delay { kind: DelayKind::DnsCache, of: pod.to_owned(), ms: 7 }]
         }
+
+        fn flush_dns_cache(&self) {}
 
         async fn dial(&self, dial: &Dial) -> Result<DialResult, String> {
             assert_eq!(dial.to.port(), 80);
@@ -474,6 +486,7 @@ mod tests {
         assert_eq!(client.network_rules().await.unwrap(), "table ip policies");
         let met = Delay { kind: DelayKind::DnsCache, of: "web".into(), ms: 7 };
         assert_eq!(client.met_delays("ns", "web").await.unwrap(), [met]);
+        client.flush_dns_cache().await.unwrap();
         let dial = Dial { namespace: "ns".into(), pod: "a".into(), to: "10.244.1.2:80".parse().unwrap(), within_ms: 9 };
         assert_eq!(client.dial(dial).await.unwrap(), DialResult::Refused);
         let reply = exchange(&socket, r#"{"op":"explode"}"#).await.unwrap();

@@ -109,6 +109,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         let (api, shutdown) = (dyn_api.clone(), shutdown.clone());
         let delays = Delays {
             min_sync_period: Duration::from_secs(config.min_sync_period_seconds.into()),
+            sync_latency: Duration::from_millis(config.sync_latency_milliseconds.into()),
             peer_delay: Duration::from_millis(config.peer_delay_milliseconds.into()),
             dns_cache: Duration::from_secs(config.dns_cache_seconds.into()),
             draw: config.draw(),

@@ -53,6 +53,9 @@ pub struct Config {
     /// that have just gone. 0 is at once.
     #[serde(default)]
     pub min_sync_period_seconds: u32,
+    /// The rules of Services follow a change of endpoints up to so late, even if they have not changed for that period.
+    #[serde(default)]
+    pub sync_latency_milliseconds: u32,
     /// NetworkPolicies admit a new pod as a peer up to so long after its start, as on real clusters, where its address has to reach
     /// the rules of every node: until then its connections to restricted pods are refused. 0 is before its start.
     #[serde(default)]
@@ -134,6 +137,7 @@ impl Config {
             node_grace_seconds: default_node_grace(),
             namespace_grace_seconds: 0,
             min_sync_period_seconds: 0,
+            sync_latency_milliseconds: 0,
             peer_delay_milliseconds: 0,
             image_pull_milliseconds: 0,
             pod_start_milliseconds: 0,

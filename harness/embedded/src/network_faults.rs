@@ -52,6 +52,9 @@ pub trait NetworkFaults: Send + Sync {
 
     /// The delays that affected a pod.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
+
+    /// Makes DNS forget its cached answers.
+    fn flush_dns_cache(&self);
 }
 
 /// The network of one cluster, with the pods that its API has.
@@ -80,6 +83,10 @@ impl NetworkFaults for PodNetwork {
 
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         self.network.met_delays().of(namespace, pod)
+    }
+
+    fn flush_dns_cache(&self) {
+        self.network.flush_dns_cache();
     }
 
     async fn dial(&self, dial: &Dial) -> Result<DialResult, String> {

@@ -372,6 +372,8 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
         own.steady_state(STEADY_BETWEEN)
             .await
             .map_err(|t| t.doing("the system was not in its steady state before the fault"))?;
+        // Addresses of pods that an earlier scenario replaced must not disturb this one's control.
+        own.cluster().flush_dns_cache().await?;
         own.find_ways_in().await?;
         own.begin();
         let ended = scenario.run_boxed(&own).await;

@@ -32,7 +32,7 @@ pub struct Running {
     /// Whether the simulated delays of real clusters are disabled.
     pub is_ideal: bool,
     /// How long DNS caches an answer, if this process launched the cluster.
-    pub dns_cache_seconds: u32,
+    pub dns_cache_seconds: Option<u32>,
 }
 
 pub fn outside_host(host: &gauntlet_embedded::OutsideHost) -> OutsideHost {
@@ -178,7 +178,7 @@ impl Cluster for Running {
     }
 
     fn found(&self) -> BTreeMap<String, String> {
-        BTreeMap::from([("DNS cache".to_owned(), format!("{} s", self.dns_cache_seconds))])
+        self.dns_cache_seconds.iter().map(|seconds| ("DNS cache".to_owned(), format!("{seconds} s"))).collect()
     }
 
     fn is_simulated(&self) -> bool {
@@ -194,6 +194,10 @@ impl Cluster for Running {
         // Delays only explain a failure, so it is still reported if they cannot be read.
         let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
         met.into_iter().map(delay).collect()
+    }
+
+    async fn flush_dns_cache(&self) -> Result<(), Error> {
+        with_timeout("cannot flush the DNS cache".to_owned(), self.admin().flush_dns_cache()).await
     }
 
     fn workers(&self) -> &[String] {

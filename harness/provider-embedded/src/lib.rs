@@ -25,11 +25,12 @@ use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::remark::Remark;
-use gauntlet_core::{Contract, Error};
+use gauntlet_core::{Contract, Error, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
 use room::Amounts;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -63,21 +64,24 @@ pub fn clusters_at_once(with_stores: bool) -> usize {
 /// Minimum interval between updates of Service rules: kube-proxy's default `minSyncPeriod`.
 const MIN_SYNC_PERIOD_SECONDS: u32 = 1;
 
+/// Maximum time from a change of a pod until the rules of an idle kube-proxy follow. On Kubernetes 1.34 with nftables, 30
+/// changes took 36 to 131 ms, with a median of 66.
+const SYNC_LATENCY_MILLISECONDS: u32 = 130;
+
 /// Maximum delay until NetworkPolicies admit a newly started pod, as measured with kube-router.
 const PEER_DELAY_MILLISECONDS: u32 = 1200;
 
-/// Maximum image pull time. A typical image takes at least half a second, and most take less than two. Whole systems
-/// should start within a minute.
+/// Maximum image pull time. From a local registry, containerd 1.6 took 0.9 to 1.3 s for a compressed image of 5 MB and
+/// 3.2 to 4.1 s for one of 30 MB. Larger images and remote registries take longer, which is not simulated.
 const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 
 /// Maximum delay from a pod's binding until the kubelet starts it. On Kubernetes 1.34 with containerd, containers with
 /// a cached image wrote their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
 const POD_START_MILLISECONDS: u32 = 1000;
 
-/// CoreDNS's default TTL for cluster names, which K3s and EKS keep. kubeadm sets 30 s, and its recent releases do not
-/// cache these names. It is not derived from the seed: 30 s exceeds the default limits of scenarios, so that the seed
-/// would decide the verdict.
-const DNS_CACHE_SECONDS: u32 = 5;
+/// How long DNS caches cluster names: from the default TTL of CoreDNS's `kubernetes` plugin to the one that kubeadm
+/// configures.
+const DNS_CACHE_SECONDS: RangeInclusive<u32> = 5..=30;
 
 /// `namespaceDeletionGracePeriod` of Kubernetes' namespace controller.
 const NAMESPACE_GRACE_SECONDS: u32 = 5;
@@ -93,7 +97,7 @@ pub struct Embedded {
     pub host_access: bool,
     /// Whether Services, NetworkPolicies and DNS follow the pods at once, and all images are on all nodes.
     pub ideal: bool,
-    /// How many seconds DNS caches an answer, in place of the default.
+    /// How many seconds DNS caches an answer, in place of the time that the seed decides.
     pub dns_ttl: Option<u32>,
 }
 
@@ -152,12 +156,14 @@ impl Provider for Embedded {
         config.host_access = self.host_access;
         if !self.ideal {
             config.min_sync_period_seconds = MIN_SYNC_PERIOD_SECONDS;
+            config.sync_latency_milliseconds = SYNC_LATENCY_MILLISECONDS;
             config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
             config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
             config.pod_start_milliseconds = POD_START_MILLISECONDS;
             config.seed = wanted.seed.0;
         }
-        config.dns_cache_seconds = self.dns_cache_seconds();
+        let dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
+        config.dns_cache_seconds = dns_cache_seconds;
         config.zones = true;
         config.metrics = true;
         config.images = images::recipes(&wanted.images, &program)?;
@@ -172,7 +178,8 @@ impl Provider for Embedded {
                 return Err(failure);
             }
         };
-        Ok(Box::new(Running { handle: Mutex::new(Some(handle)), ..self.running(info, access) }))
+        let (handle, dns_cache_seconds) = (Mutex::new(Some(handle)), Some(dns_cache_seconds));
+        Ok(Box::new(Running { handle, dns_cache_seconds, ..self.running(info, access) }))
     }
 
     fn ids(&self) -> Result<Vec<String>, Error> {
@@ -274,8 +281,8 @@ impl Embedded {
         (cleaned, errors.into_iter().map(convert_error).collect())
     }
 
-    fn dns_cache_seconds(&self) -> u32 {
-        self.dns_ttl.unwrap_or(if self.ideal { 0 } else { DNS_CACHE_SECONDS })
+    fn dns_cache_seconds(&self, seed: Seed) -> u32 {
+        self.dns_ttl.unwrap_or_else(|| if self.ideal { 0 } else { seed.within("DNS cache", DNS_CACHE_SECONDS) })
     }
 
     fn running(&self, info: ClusterInfo, access: Access) -> Running {
@@ -290,7 +297,7 @@ impl Embedded {
             handle: Mutex::new(None),
             state_dir,
             is_ideal: self.ideal,
-            dns_cache_seconds: self.dns_cache_seconds(),
+            dns_cache_seconds: None,
         }
     }
 }
@@ -363,11 +370,14 @@ mod tests {
     }
 
     #[test]
-    fn a_given_dns_ttl_replaces_the_default() {
-        for (ideal, dns_ttl, seconds) in
-            [(false, None, 5), (true, None, 0), (false, Some(30), 30), (true, Some(30), 30)]
+    fn the_seed_decides_the_dns_ttl_unless_one_is_given() {
+        for (ideal, dns_ttl, expected) in
+            [(false, None, 5..=30), (true, None, 0..=0), (false, Some(7), 7..=7), (true, Some(30), 30..=30)]
         {
-            assert_eq!(Embedded { ideal, dns_ttl, ..Embedded::default() }.dns_cache_seconds(), seconds);
+            let provider = Embedded { ideal, dns_ttl, ..Embedded::default() };
+            let drawn = || (0..500).map(|seed| provider.dns_cache_seconds(Seed(seed)));
+            assert!(drawn().eq(drawn()));
+            assert_eq!(drawn().collect::<std::collections::BTreeSet<_>>(), expected.collect());
         }
     }
 

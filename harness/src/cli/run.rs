@@ -135,7 +135,7 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub ideal: bool,
 
-    /// How long DNS caches its answers (default: 5, as CoreDNS does, or 0 with --ideal; many kubeadm clusters have 30)
+    /// How long DNS caches its answers (default: 5 to 30, drawn from the seed, or 0 with --ideal)
     #[arg(long, value_parser = |text: &str| super::whole::<u32>(text, 0, 30), value_name = "SECONDS", hide_short_help = true, help_heading = EMBEDDED)]
     pub dns_ttl: Option<u32>,
 

@@ -185,6 +185,14 @@ pub trait Cluster: Send + Sync {
         vec![]
     }
 
+    /// Makes a simulated DNS cache forget its answers. Other clusters keep theirs.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    async fn flush_dns_cache(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Nodes that scenarios may disturb.
     fn workers(&self) -> &[String];
 

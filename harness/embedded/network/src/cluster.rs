@@ -56,12 +56,15 @@ pub struct PodAttachment {
 pub struct Delays {
     /// Rules of Services change at most once in this time.
     pub min_sync_period: Duration,
+    /// The longest time from a change of endpoints until the rules follow, where that period has passed. Each update
+    /// has its own, of at least a quarter of this.
+    pub sync_latency: Duration,
     /// The longest time from a pod's start until policies admit it as a peer; each pod has its own. Until then its connections to
     /// pods that are restricted are refused.
     pub peer_delay: Duration,
     /// How long DNS caches an answer, including NXDOMAIN.
     pub dns_cache: Duration,
-    /// The random source for per-pod delays.
+    /// The random source for the delays of pods and of updates.
     pub draw: Draw,
 }
 
@@ -79,6 +82,7 @@ struct Shared {
     coverage: Coverage,
     faults: Faults,
     met: MetDelays,
+    dns_cache: dns::Cache,
 }
 
 #[derive(Default)]
@@ -106,6 +110,7 @@ impl ClusterNetwork {
                 coverage: Coverage::default(),
                 faults: Faults::default(),
                 met: MetDelays::default(),
+                dns_cache: dns::Cache::default(),
             }),
         };
         if let Err(error) = network.first_rules().await {
@@ -228,6 +233,11 @@ impl ClusterNetwork {
         &self.shared.met
     }
 
+    /// Makes DNS forget its cached answers.
+    pub fn flush_dns_cache(&self) {
+        self.shared.dns_cache.flush();
+    }
+
     pub(crate) fn coverage(&self) -> &Coverage {
         &self.shared.coverage
     }
@@ -253,10 +263,11 @@ impl ClusterNetwork {
     /// hosts, until `shutdown`. Returns early only when one of its sockets cannot be served.
     pub async fn run(&self, api: Arc<dyn Api>, delays: Delays, shutdown: CancellationToken) -> Result<()> {
         let at = SocketAddr::from((DNS_SERVER, dns::server::PORT));
-        let answers = dns::Answers::new(api.clone(), delays.dns_cache, self.met_delays().clone());
+        let answers =
+            dns::Answers::new(api.clone(), self.shared.dns_cache.clone(), delays.dns_cache, self.met_delays().clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
-        let services = services::run(api.clone(), self.namespace().clone(), delays.min_sync_period, shutdown.clone());
+        let services = services::run(api.clone(), self.namespace().clone(), delays, shutdown.clone());
         let policies = policies::run(api, self.clone(), delays, shutdown);
         let (served, (), (), ()) = tokio::join!(dns, outside, services, policies);
         served

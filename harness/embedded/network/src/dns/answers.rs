@@ -28,7 +28,20 @@ pub struct Answers {
     lasts: Duration,
     /// Records the pods that get a stale answer.
     met: MetDelays,
-    kept: Mutex<HashMap<(String, RecordType), Kept>>,
+    cache: Cache,
+}
+
+/// The cached answers. Cheap to clone: clones share the same data.
+#[derive(Clone, Default)]
+pub struct Cache {
+    kept: Arc<Mutex<HashMap<(String, RecordType), Kept>>>,
+}
+
+impl Cache {
+    /// Forgets every answer, as a restart of CoreDNS does.
+    pub fn flush(&self) {
+        self.kept.lock().clear();
+    }
 }
 
 struct Kept {
@@ -37,8 +50,8 @@ struct Kept {
 }
 
 impl Answers {
-    pub fn new(api: Arc<dyn Api>, lasts: Duration, met: MetDelays) -> Self {
-        Self { api, lasts, met, kept: Mutex::default() }
+    pub fn new(api: Arc<dyn Api>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
+        Self { api, lasts, met, cache }
     }
 
     /// The answer to a client at this address, and its TTL.
@@ -57,7 +70,7 @@ impl Answers {
     /// The answer at this time and its age: the cached one, or else the up-to-date answer `right`, which is then
     /// cached.
     fn keep(&self, name: &str, kind: RecordType, right: &Answer, now: Instant) -> (Answer, Duration) {
-        let (mut kept, key) = (self.kept.lock(), (name.to_owned(), kind));
+        let (mut kept, key) = (self.cache.kept.lock(), (name.to_owned(), kind));
         let age = |known: &Kept| now.saturating_duration_since(known.since);
         if let Some(known) = kept.get(&key).filter(|known| age(known) < self.lasts) {
             return (known.answer.clone(), age(known));
@@ -99,11 +112,11 @@ mod tests {
         let store = Arc::new(Store::default());
         let pod = json!({"metadata": {"name": "web"}, "status": {"phase": "Running", "podIP": "10.244.1.2"}});
         Api::create(&store, &Actor::system("test"), &PODS, "ns", pod).unwrap();
-        (store.clone(), Answers::new(Arc::new(store), lasts, MetDelays::default()))
+        (store.clone(), Answers::new(Arc::new(store), Cache::default(), lasts, MetDelays::default()))
     }
 
     #[test]
-    fn a_pod_gets_a_cached_nxdomain_for_a_service_created_later() {
+    fn a_pod_gets_a_cached_nxdomain_for_a_new_service_until_the_cache_is_flushed() {
         for (lasts, is_late) in [(Duration::from_secs(30), true), (Duration::ZERO, false)] {
             let (store, answers) = answers(lasts);
             let ask = || answers.give("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
@@ -113,6 +126,8 @@ mod tests {
             assert_eq!(ask(), !is_late);
             let met: Vec<String> = answers.met.of("ns", "web").into_iter().map(|delay| delay.of).collect();
             assert_eq!(met, if is_late { vec![NAME.to_owned()] } else { vec![] });
+            answers.cache.flush();
+            assert!(ask());
         }
     }
 
@@ -123,9 +138,9 @@ mod tests {
         let ask =
             |number: usize, now| answers.keep(&format!("{number}.{NAME}"), RecordType::A, &Answer::default(), now);
         (0..CAPACITY + 5).for_each(|number| drop(ask(number, start)));
-        assert_eq!(answers.kept.lock().len(), CAPACITY);
+        assert_eq!(answers.cache.kept.lock().len(), CAPACITY);
         ask(CAPACITY + 5, start + Duration::from_secs(30));
-        assert_eq!(answers.kept.lock().len(), 1, "others have expired");
+        assert_eq!(answers.cache.kept.lock().len(), 1, "others have expired");
     }
 
     #[test]

@@ -10,5 +10,5 @@ pub mod answers;
 pub mod server;
 pub mod zone;
 
-pub use answers::Answers;
+pub use answers::{Answers, Cache};
 pub use server::serve;

@@ -20,6 +20,7 @@ use embedded_apimachinery::{Api, Object};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use crate::cluster::Delays;
 use crate::netns::NetNs;
 use crate::nft::LoadedTable;
 
@@ -32,23 +33,25 @@ const GATHER: Duration = Duration::from_millis(3);
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They change at most once
-/// in `min_sync_period`, as kube-proxy calls it.
-pub async fn run(api: Arc<dyn Api>, namespace: NetNs, min_sync_period: Duration, shutdown: CancellationToken) {
+/// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They follow a change
+/// after a latency, and change at most once in `min_sync_period`, as kube-proxy calls it.
+pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, shutdown: CancellationToken) {
     let mut informer = Informer::new(api, vec![SERVICES, ENDPOINT_SLICES]);
     let (mut view, mut table) = (View::default(), LoadedTable::new(WHAT));
-    loop {
+    let shortest = GATHER.max(delays.sync_latency / 4);
+    for update in 0_u64.. {
         informer.drain(&mut view);
         let [services, slices] =
             [SERVICES, ENDPOINT_SLICES].map(|resource| view.all(&resource).cloned().collect::<Vec<Object>>());
-        let (mut retry, next) = (Duration::MAX, Instant::now() + min_sync_period);
+        let (mut retry, next) = (Duration::MAX, Instant::now() + delays.min_sync_period);
         if let Err(error) = table.load(&namespace, nft::table(&frontends::compile(&services, &slices))).await {
             tracing::error!(%error, "services are not up to date");
             retry = RETRY;
         }
         let changed = async {
             informer.wait(&mut view, &mut Vec::new()).await;
-            tokio::time::sleep_until(next.max(Instant::now() + GATHER)).await;
+            let latency = delays.draw.mostly_short(&format!("Service rules {update}"), shortest, delays.sync_latency);
+            tokio::time::sleep_until(next.max(Instant::now() + latency)).await;
         };
         tokio::select! {
             () = shutdown.cancelled() => return,

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use embedded_apimachinery::delays::{Draw, MetDelays};
 use parking_lot::Mutex;
 
-/// No registry is faster than this.
-const SHORTEST: Duration = Duration::from_millis(500);
+/// The shortest pull that was measured: an image of 5 MB from a local registry.
+const SHORTEST: Duration = Duration::from_millis(900);
 
 /// The images on the nodes of a cluster.
 #[derive(Debug, Default)]
