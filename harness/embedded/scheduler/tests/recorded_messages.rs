@@ -182,6 +182,24 @@ fn claims_must_exist_and_be_bound() {
 }
 
 #[test]
+fn an_ephemeral_volume_needs_a_claim_that_the_pod_owns() {
+    let mut cluster = four_nodes();
+    let user = || pod("p", json!({}), json!({"volumes": [{"name": "v", "ephemeral": {}}]}));
+    let missing = place(&mut cluster, user()).unwrap_err();
+    assert!(missing.contains("waiting for ephemeral volume controller to create the persistentvolumeclaim \"p-v\""));
+    let claim = |owner: &str| {
+        Object::new(json!({"spec": {"volumeName": "v"}, "metadata": {"name": "p-v", "namespace": "ns",
+            "annotations": {"pv.kubernetes.io/bind-completed": "yes"},
+            "ownerReferences": [{"uid": owner, "controller": true}]}}))
+    };
+    cluster.put(&PERSISTENT_VOLUMES, Object::new(json!({"metadata": {"name": "v"}})));
+    cluster.put(&PERSISTENT_VOLUME_CLAIMS, claim("earlier"));
+    assert!(place(&mut cluster, user()).unwrap_err().contains("PVC ns/p-v was not created for pod ns/p"));
+    cluster.put(&PERSISTENT_VOLUME_CLAIMS, claim("p"));
+    assert!(place(&mut cluster, user()).is_ok());
+}
+
+#[test]
 fn bound_volumes_decide_where_their_pods_run() {
     let mut cluster = four_nodes();
     let claim = json!({"metadata": {"name": "c", "namespace": "ns",

@@ -54,6 +54,7 @@ pub fn controllers(config: &Config) -> Vec<Box<dyn Controller>> {
         Box::new(evictions::TaintEviction::default()),
         Box::new(volumes::VolumeBinder { root: config.volumes_root.clone() }),
         Box::new(volumes::VolumeProtection),
+        Box::new(volumes::EphemeralVolumes),
         Box::new(quota::Quotas),
         Box::new(pod_gc::PodCollector {
             quarantine: config.node_grace.min(pod_gc::QUARANTINE),

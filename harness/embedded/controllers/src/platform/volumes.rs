@@ -1,10 +1,12 @@
-//! PersistentVolumes and their claims: binding, provisioning of host directories, release, protection.
+//! PersistentVolumes and their claims: binding, provisioning of host directories, release, protection, and the
+//! claims of ephemeral volumes.
 //!
 //! Binding takes several small steps, each of which follows from what the last one wrote: the volume is reserved for
 //! the claim, the claim names the volume, and both say that they are bound. Rules:
 //! kubernetes.io/docs/concepts/storage/persistent-volumes.
 
 mod claims;
+mod ephemeral;
 mod protection;
 mod provision;
 mod volume;
@@ -17,6 +19,7 @@ use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUM
 use embedded_apimachinery::{GroupResource, Object, ObjectKey};
 use serde_json::{Value, json};
 
+pub use ephemeral::EphemeralVolumes;
 pub use protection::VolumeProtection;
 
 use crate::runtime::{Change, Controller, Plan, View};

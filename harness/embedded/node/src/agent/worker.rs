@@ -11,6 +11,7 @@ use chrono::{DateTime, Utc};
 use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
+use embedded_apimachinery::volume_match::claim_names;
 use embedded_apimachinery::{ApiExt, timestamp};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
@@ -401,7 +402,7 @@ impl Worker {
 }
 
 fn has_claim(pod: &Object) -> bool {
-    object::list_at(pod, "/spec/volumes").iter().any(|volume| volume.get("persistentVolumeClaim").is_some())
+    !claim_names(pod).is_empty()
 }
 
 /// Marks everything written before readiness as on disk: here faults come soon after startup, in production after days.

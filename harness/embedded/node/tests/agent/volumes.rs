@@ -7,6 +7,7 @@ use embedded_apimachinery::resource::{
     CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, SECRETS,
 };
 use embedded_apimachinery::{Actor, Api, object};
+use embedded_node::runtime::MountKind;
 use serde_json::{Value, json};
 
 use super::fakes::{NODE, OTHER_NODE, TestNode, of_container, phase};
@@ -95,6 +96,33 @@ fn create_like(node: &TestNode, pod: &Value, on: &str) {
     spec["nodeName"] = on.into();
     let second = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "q"}, "spec": spec});
     Api::create(&node.store, &Actor::system("test"), &PODS, "ns", second).unwrap();
+}
+
+#[tokio::test]
+async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
+    let node = TestNode::start();
+    let actor = Actor::system("test");
+    let path = node.provisioned.path().join("v");
+    let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
+    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
+    let claim = json!({"metadata": {"name": "p-data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
+    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.create(&["run"], |spec| {
+        mount_claim(spec);
+        spec["volumes"] = json!([{"name": "data", "ephemeral": {"volumeClaimTemplate": {}}}]);
+    });
+    let refusal = node.event("FailedMount").await;
+    assert!(refusal.ends_with("PVC ns/p-data was not created for pod ns/p (pod is not owner)"), "{refusal}");
+    let pod = node.pod(|_| true).await;
+    Api::modify(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", "", &mut |claim| {
+        claim["metadata"]["ownerReferences"] = json!([object::controller_reference_to(&pod)]);
+        Ok(())
+    })
+    .unwrap();
+    node.pod(object::pod_is_ready).await;
+    let config = &node.runtime.configs()[0];
+    let mount = config.mounts.iter().find(|mount| mount.target == Path::new("/data")).unwrap();
+    assert_eq!(mount.kind, MountKind::Bind { source: path });
 }
 
 #[tokio::test]

@@ -33,9 +33,15 @@ impl VolumeRules {
     pub fn new(pod: &PodInfo, cluster: &Cluster) -> Result<Self, String> {
         let mut rules = Self { bound: Vec::new(), unbound: Vec::new(), exclusive_elsewhere: false };
         let mut immediate = false;
-        for name in volume_match::claim_names(&pod.object) {
+        for source in list_at(&pod.object, "/spec/volumes") {
+            let Some(name) = volume_match::claim_name(&pod.object, source) else { continue };
             let claim = cluster.get(&PERSISTENT_VOLUME_CLAIMS, pod.namespace(), &name);
-            let claim = claim.ok_or_else(|| format!("persistentvolumeclaim \"{name}\" not found"))?;
+            let claim = claim.ok_or_else(|| match volume_match::is_ephemeral(source) {
+                true => {
+                    format!("waiting for ephemeral volume controller to create the persistentvolumeclaim \"{name}\"")
+                }
+                false => format!("persistentvolumeclaim \"{name}\" not found"),
+            })?;
             let volume = str_at(claim, "/spec/volumeName");
             if str_at(claim, "/status/phase") == "Lost" {
                 return Err(format!(
@@ -45,6 +51,7 @@ impl VolumeRules {
             if object::is_deleting(claim) {
                 return Err(format!("persistentvolumeclaim \"{name}\" is being deleted"));
             }
+            volume_match::check_owner(&pod.object, source, claim)?;
             rules.exclusive_elsewhere |= is_exclusive(claim) && in_use_by_another(pod, &name, cluster);
             if volume_match::is_bound(claim) {
                 let volume = cluster.get(&PERSISTENT_VOLUMES, "", volume).ok_or_else(|| {

@@ -1,10 +1,11 @@
 //! Claims that pods use, and volumes that claims use, stay until they are not used any more.
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::object::{self, str_at};
+use embedded_apimachinery::object::{self, int_at, list_at, str_at};
 use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS};
-use embedded_apimachinery::volume_match::claim_names;
+use embedded_apimachinery::volume_match::{claim_name, claim_names, is_ephemeral};
 use embedded_apimachinery::{GroupResource, Object, ObjectKey};
+use serde_json::Value;
 
 use crate::runtime::{Action, Change, Controller, Plan, View};
 
@@ -27,7 +28,7 @@ impl Controller for VolumeProtection {
         if change.resource != PODS {
             return vec![change.key()];
         }
-        if change.before.is_some() && change.after.is_some() {
+        if change.before.is_some() && change.after.as_deref().is_some_and(|pod| !is_shut_down(pod)) {
             return Vec::new();
         }
         let pod = change.object();
@@ -43,7 +44,7 @@ impl Controller for VolumeProtection {
         let Some(object) = view.get(&resource, key).filter(held) else { return Plan::default() };
         let used = match key.namespace.is_empty() {
             true => str_at(object, "/status/phase") == "Bound",
-            false => is_used(view, key),
+            false => is_used(view, object),
         };
         Plan::of(if used {
             Vec::new()
@@ -54,8 +55,19 @@ impl Controller for VolumeProtection {
 }
 
 /// Only scheduled pods count: an unscheduled pod cannot start with a terminating claim.
-fn is_used(view: &View, claim: &ObjectKey) -> bool {
-    view.list(&PODS, &claim.namespace)
+fn is_used(view: &View, claim: &Value) -> bool {
+    view.list(&PODS, object::namespace(claim))
         .filter(|pod| !str_at(pod, "/spec/nodeName").is_empty())
-        .any(|pod| claim_names(pod).contains(&claim.name))
+        .any(|pod| list_at(pod, "/spec/volumes").iter().any(|volume| holds(pod, volume, claim)))
+}
+
+/// A pod that is shut down no longer holds its ephemeral claims: a foreground deletion keeps it until they are gone.
+fn holds(pod: &Value, volume: &Value, claim: &Value) -> bool {
+    claim_name(pod, volume).is_some_and(|name| name == object::name(claim))
+        && (!is_ephemeral(volume) || object::is_controlled_by(claim, pod) && !is_shut_down(pod))
+}
+
+/// Whether only finalizers keep a deleted pod.
+fn is_shut_down(pod: &Value) -> bool {
+    object::is_deleting(pod) && int_at(pod, "/metadata/deletionGracePeriodSeconds") == Some(0)
 }

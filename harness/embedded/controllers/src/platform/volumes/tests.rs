@@ -18,7 +18,8 @@ impl Cluster {
     fn new() -> Self {
         let (store, root): (Arc<Store>, _) = (Arc::default(), tempfile::tempdir().unwrap());
         let binder = VolumeBinder { root: root.path().to_owned() };
-        let controllers: Vec<Box<dyn Controller>> = vec![Box::new(binder), Box::new(VolumeProtection)];
+        let controllers: Vec<Box<dyn Controller>> =
+            vec![Box::new(binder), Box::new(VolumeProtection), Box::new(EphemeralVolumes)];
         let workers = controllers.into_iter().map(|c| Worker::new(c, Arc::new(store.clone()))).collect();
         Self { store, workers, root }
     }
@@ -224,4 +225,56 @@ fn nothing_outside_of_the_volumes_root_is_ever_removed() {
         assert_eq!(cluster.volume(name)["status"]["phase"], "Released");
     }
     assert!(precious.path().is_dir() && cluster.root.path().is_dir());
+}
+
+/// Pod `p` on a node, with the ephemeral volume `scratch`.
+fn with_ephemeral_volume() -> Value {
+    let template = json!({"metadata": {"labels": {"a": "1"}, "annotations": {"b": "2"}},
+        "spec": claim("", "1Gi", "manual")["spec"]});
+    json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": {"nodeName": "n1",
+        "volumes": [{"name": "scratch", "ephemeral": {"volumeClaimTemplate": template}}]}})
+}
+
+#[test]
+fn an_ephemeral_volume_gets_a_claim_that_its_pod_owns() {
+    let mut cluster = Cluster::new();
+    cluster.create(&PERSISTENT_VOLUMES, volume("v", "1Gi"));
+    cluster.create(&PODS, with_ephemeral_volume());
+    let (made, pod) = (cluster.claim("p-scratch"), cluster.store.find(&PODS, "ns", "p").unwrap());
+    assert_eq!(object::owner_references(&made), [object::controller_reference_to(&pod)]);
+    assert_eq!((object::label(&made, "a"), object::annotation(&made, "b")), (Some("1"), Some("2")));
+    assert_eq!(made["status"]["phase"], "Bound");
+    assert_eq!(cluster.events("p"), []);
+}
+
+#[test]
+fn an_ephemeral_volume_waits_until_the_name_of_its_claim_is_free() {
+    let mut cluster = Cluster::new();
+    cluster.create(&PERSISTENT_VOLUME_CLAIMS, claim("p-scratch", "1Gi", "manual"));
+    cluster.create(&PODS, with_ephemeral_volume());
+    let taken = "ephemeral volume scratch: PVC ns/p-scratch was not created for pod ns/p (pod is not owner)";
+    assert_eq!(cluster.events("p"), [("FailedBinding".to_owned(), taken.to_owned())]);
+    assert!(object::owner_references(&cluster.claim("p-scratch")).is_empty());
+
+    cluster.delete(&PERSISTENT_VOLUME_CLAIMS, "p-scratch");
+    let pod = cluster.store.find(&PODS, "ns", "p").unwrap();
+    assert!(object::is_controlled_by(&cluster.claim("p-scratch"), &pod));
+}
+
+#[test]
+fn a_pod_that_is_shut_down_lets_go_of_its_ephemeral_claim() {
+    let mut cluster = Cluster::new();
+    cluster.create(&PODS, with_ephemeral_volume());
+    let protect = |claim: &mut Value| claim["metadata"]["finalizers"] = json!(["kubernetes.io/pvc-protection"]);
+    cluster.modify(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-scratch", protect);
+    cluster.delete(&PERSISTENT_VOLUME_CLAIMS, "p-scratch");
+    for (grace, is_held) in [(30, true), (0, false)] {
+        cluster.modify(&PODS, "ns", "p", |pod| {
+            pod["metadata"]["finalizers"] = json!(["foregroundDeletion"]);
+            pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z".into();
+            pod["metadata"]["deletionGracePeriodSeconds"] = grace.into();
+        });
+        let claim = cluster.store.find(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-scratch");
+        assert_eq!(claim.is_some_and(|claim| object::finalizers(&claim).next().is_some()), is_held, "{grace} s");
+    }
 }

@@ -195,9 +195,8 @@ impl Volumes {
             self.empty_dir(name, spec).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
             self.bind(name, &self.host_paths.open(&self.node, spec)?)?
-        } else if let Some(claim) = volume.get("persistentVolumeClaim") {
-            let namespace = object::namespace(sources.pod);
-            let volume = claim::bound_volume(api, namespace, object::str_at(claim, "/claimName"))?;
+        } else if let Some(volume) = claim::persistent_volume(api, sources.pod, volume) {
+            let volume = volume?;
             let path = self.persistent(name, &volume)?;
             // A volume that many nodes can use is a network file system, whose server does not lose power.
             let is_disk = attached::is_to_one_pod(object::list_at(&volume, "/spec/accessModes")).is_some();
