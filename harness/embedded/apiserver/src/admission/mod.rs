@@ -20,6 +20,7 @@ use crate::catalog::Resource;
 use crate::registry::{ApiServer, Warnings};
 
 pub use namespace::namespace_lifecycle;
+pub use pod::pod_template;
 pub use quota::{Charges, commit};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

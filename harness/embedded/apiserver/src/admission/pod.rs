@@ -1,13 +1,24 @@
 //! Pod admission: default tolerations, PriorityClass and RuntimeClass.
 
-use embedded_apimachinery::resource::{PRIORITY_CLASSES, RUNTIME_CLASSES};
-use embedded_apimachinery::{Result, Status, object};
+use embedded_apimachinery::resource::{
+    CRON_JOBS, DAEMON_SETS, DEPLOYMENTS, JOBS, PRIORITY_CLASSES, REPLICA_SETS, RUNTIME_CLASSES, STATEFUL_SETS,
+};
+use embedded_apimachinery::{GroupResource, Result, Status, object};
 use serde_json::{Value, json};
 
 use super::Request;
 
 /// How long pods stay on a node that is not ready or unreachable.
 const TOLERATION_SECONDS: i64 = 300;
+
+/// A workload's pod template.
+pub fn pod_template<'a>(id: &GroupResource, object: &'a Value) -> Option<&'a Value> {
+    if *id == CRON_JOBS {
+        return object.pointer("/spec/jobTemplate/spec/template");
+    }
+    let makes_pods = [DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS, DAEMON_SETS, JOBS].contains(id);
+    object.pointer("/spec/template").filter(|_| makes_pods)
+}
 
 /// Adds `not-ready` and `unreachable` tolerations, unless the pod already has matching ones.
 pub fn add_default_tolerations(pod: &mut Value) {

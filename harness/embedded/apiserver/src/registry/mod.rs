@@ -14,6 +14,7 @@ mod platform;
 mod scale;
 mod strategy;
 mod submit;
+mod unenforced;
 mod update;
 mod workloads;
 

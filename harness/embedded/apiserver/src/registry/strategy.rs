@@ -2,22 +2,17 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use embedded_apimachinery::resource::{
-    DEPLOYMENTS, MUTATING_WEBHOOK_CONFIGURATIONS, NAMESPACES, NODES, PODS, SECRETS, VALIDATING_WEBHOOK_CONFIGURATIONS,
-};
+use embedded_apimachinery::resource::{DEPLOYMENTS, NAMESPACES, NODES, PODS, SECRETS};
 use embedded_apimachinery::{GroupResource, Result, Status, object, timestamp};
 use serde_json::{Value, json};
 
-use super::{platform, workloads};
+use super::{platform, unenforced, workloads};
 use crate::catalog::Resource;
 
 /// Warnings for the client that creates an object.
 pub fn warnings(resource: &Resource, object: &Value) -> Vec<String> {
-    if [MUTATING_WEBHOOK_CONFIGURATIONS, VALIDATING_WEBHOOK_CONFIGURATIONS].contains(&resource.id) {
-        return vec!["this cluster calls no webhooks".to_owned()];
-    }
     if resource.id != SECRETS || object["type"] != "kubernetes.io/tls" {
-        return Vec::new();
+        return unenforced::warnings(&resource.id, object).map(str::to_owned).collect();
     }
     let has_pem = |key: &str| {
         let decoded = STANDARD.decode(object::str_at(&object["data"], &format!("/{key}"))).unwrap_or_default();
@@ -261,6 +256,12 @@ mod tests {
             complete_update(&deployments, "", &current, &mut changed);
             assert_eq!(object::generation(&changed), expected, "{changed}");
         }
+    }
+
+    #[test]
+    fn a_new_object_gets_the_warnings_about_what_is_not_enforced() {
+        let pod = json!({"spec": {"shareProcessNamespace": true}});
+        assert_eq!(warnings(&resource(&PODS), &pod).len(), 1);
     }
 
     #[test]

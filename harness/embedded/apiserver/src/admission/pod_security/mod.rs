@@ -11,13 +11,11 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use embedded_apimachinery::resource::{
-    CRON_JOBS, DAEMON_SETS, DEPLOYMENTS, JOBS, NAMESPACES, PODS, REPLICA_SETS, STATEFUL_SETS,
-};
-use embedded_apimachinery::{GroupResource, Result, Status, object};
+use embedded_apimachinery::resource::{NAMESPACES, PODS};
+use embedded_apimachinery::{Result, Status, object};
 use serde_json::Value;
 
-use super::{Operation, Request};
+use super::{Operation, Request, pod_template};
 use checks::{Violation, describe, violations};
 use policy::{Level, Policy, Standard};
 
@@ -31,7 +29,7 @@ pub fn check(request: &Request<'_>, object: &Value) -> Result<()> {
         return check_namespace(request, object);
     }
     let is_pod = *id == PODS && matches!(subresource, "" | "ephemeralcontainers" | "resize");
-    let template = if is_pod { Some(object) } else { template(id, object).filter(|_| subresource.is_empty()) };
+    let template = if is_pod { Some(object) } else { pod_template(id, object).filter(|_| subresource.is_empty()) };
     let Some(pod) = template else { return Ok(()) };
     if is_pod && request.current.is_some_and(|current| !is_significant(current, object)) {
         return Ok(());
@@ -56,15 +54,6 @@ fn by_mode(policy: &Policy, pod: &Value) -> [Option<String>; 3] {
         let found = violations(standard, &pod["metadata"], &pod["spec"]);
         (!found.is_empty()).then(|| format!("violate PodSecurity \"{standard}\": {}", describe(&found)))
     })
-}
-
-/// A workload's pod template.
-fn template<'a>(id: &GroupResource, object: &'a Value) -> Option<&'a Value> {
-    if *id == CRON_JOBS {
-        return object.pointer("/spec/jobTemplate/spec/template");
-    }
-    let makes_pods = [DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS, DAEMON_SETS, JOBS].contains(id);
-    object.pointer("/spec/template").filter(|_| makes_pods)
 }
 
 /// Whether a pod update needs to be checked again: little more than images may change.
