@@ -85,7 +85,8 @@ pub fn requested(claim: &Value) -> Quantity {
     claim.pointer("/spec/resources/requests/storage").and_then(quantity).unwrap_or(Quantity::ZERO)
 }
 
-fn capacity(volume: &Value) -> Quantity {
+/// A volume's size.
+pub fn capacity(volume: &Value) -> Quantity {
     volume.pointer("/spec/capacity/storage").and_then(quantity).unwrap_or(Quantity::ZERO)
 }
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use embedded_apimachinery::resource::{
-    CONFIG_MAPS, CUSTOM_RESOURCE_DEFINITIONS, DEPLOYMENTS, NAMESPACES, PODS, RESOURCE_QUOTAS, RUNTIME_CLASSES, SECRETS,
-    SERVICE_ACCOUNTS, SERVICES,
+    CONFIG_MAPS, CUSTOM_RESOURCE_DEFINITIONS, DEPLOYMENTS, NAMESPACES, PERSISTENT_VOLUME_CLAIMS, PODS, RESOURCE_QUOTAS,
+    RUNTIME_CLASSES, SECRETS, SERVICE_ACCOUNTS, SERVICES, STORAGE_CLASSES,
 };
 use embedded_apimachinery::{Actor, Api, DeleteOptions, GroupResource, Propagation, Store, object};
 use embedded_apiserver::{ApiServer, Options};
@@ -238,4 +238,32 @@ fn pods_are_held_to_the_standard_of_their_namespace() {
         "Namespace \"default\" is invalid: metadata.labels[pod-security.kubernetes.io/enforce]: Invalid value: \
          \"strict\": must be one of privileged, baseline, restricted"
     );
+}
+
+#[test]
+fn a_claim_grows_only_if_its_class_allows_it() {
+    let api = server();
+    for (name, allows) in [("elastic", true), ("fixed", false)] {
+        let class = json!({"metadata": {"name": name}, "provisioner": "example.com/p", "allowVolumeExpansion": allows});
+        api.create(&actor(), &STORAGE_CLASSES, "", class).expect("it is valid");
+    }
+    for (class, may_grow) in [("elastic", true), ("fixed", false), ("missing", false), ("", false)] {
+        let name = format!("{class}data");
+        let claim = json!({"metadata": {"name": name}, "spec": {"storageClassName": class,
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
+        api.create(&actor(), &PERSISTENT_VOLUME_CLAIMS, "default", claim).expect("it is valid");
+        let set = |subresource: &str, pointer: &str, value: &str| {
+            api.modify(&actor(), &PERSISTENT_VOLUME_CLAIMS, "default", &name, subresource, &mut |claim| {
+                *claim.pointer_mut(pointer).expect("it is set") = value.into();
+                Ok(())
+            })
+        };
+        set("status", "/status/phase", "Bound").expect("its size stays");
+        let refusal = set("", "/spec/resources/requests/storage", "2Gi").err().map(|it| (it.code, it.message));
+        let expected = format!(
+            "persistentvolumeclaims \"{name}\" is forbidden: only dynamically provisioned pvc can be resized and the \
+             storageclass that provisions the pvc must support resize"
+        );
+        assert_eq!(refusal, (!may_grow).then_some((403, expected)), "class {class:?}");
+    }
 }

@@ -68,5 +68,6 @@ pub fn mutate(request: &Request<'_>, object: &mut Value) -> Result<()> {
 pub fn validate(request: &Request<'_>, object: &Value) -> Result<Charges> {
     limit_range::check(request, object)?;
     pod_security::check(request, object)?;
+    storage::check_resize(request, object)?;
     quota::check(request, object)
 }

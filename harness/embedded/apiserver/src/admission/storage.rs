@@ -1,7 +1,8 @@
-//! Protection of volumes in use, and default classes.
+//! Protection of volumes in use, default classes, and which claims may grow.
 
-use embedded_apimachinery::resource::{INGRESS_CLASSES, STORAGE_CLASSES};
-use embedded_apimachinery::{GroupResource, object};
+use embedded_apimachinery::resource::{INGRESS_CLASSES, PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES};
+use embedded_apimachinery::volume_match::requested;
+use embedded_apimachinery::{GroupResource, Result, Status, object};
 use serde_json::Value;
 
 use super::Request;
@@ -29,6 +30,24 @@ pub fn set_default_class(request: &Request<'_>, claim: &mut Value) {
     if let Some(name) = default_of(request, &STORAGE_CLASSES, "storageclass.kubernetes.io/is-default-class") {
         object::map_at_mut(claim, &["spec"]).insert("storageClassName".into(), name.into());
     }
+}
+
+/// A claim may grow only if its class allows that (the plugin `PersistentVolumeClaimResize`). Validation has already
+/// refused to resize a claim that is not bound.
+pub fn check_resize(request: &Request<'_>, claim: &Value) -> Result<()> {
+    let Some(current) = request.current.filter(|_| request.resource.id == PERSISTENT_VOLUME_CLAIMS) else {
+        return Ok(());
+    };
+    if requested(claim).milli() <= requested(current).milli() {
+        return Ok(());
+    }
+    let class = request.server.find(&STORAGE_CLASSES, "", object::str_at(current, "/spec/storageClassName"));
+    if class.is_some_and(|class| object::bool_at(&class, "/allowVolumeExpansion")) {
+        return Ok(());
+    }
+    let why = "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must \
+               support resize";
+    Err(Status::forbidden(&PERSISTENT_VOLUME_CLAIMS, object::name(claim), why))
 }
 
 pub fn set_default_ingress_class(request: &Request<'_>, ingress: &mut Value) {

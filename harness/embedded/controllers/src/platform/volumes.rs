@@ -31,11 +31,13 @@ pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
 /// Annotation that names a volume's provisioner.
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 
-/// The storage class that claims get when they name none.
+/// The storage class that claims get when they name none. It lets them grow, since it stands for a class of which
+/// nothing is known.
 pub fn default_storage_class() -> Value {
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
         "metadata": {"name": "standard", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
-        "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer"})
+        "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer",
+        "allowVolumeExpansion": true})
 }
 
 /// Binds claims to volumes, and provisions and reclaims volumes. Keys without a namespace are volumes, others claims.

@@ -27,7 +27,7 @@ pub fn plan(view: &View, claim: &Object, root: &Path) -> Vec<Action> {
     }
 }
 
-/// The status of a bound claim follows its volume.
+/// The status of a bound claim follows its volume, which grows with the claim's request.
 fn keep_bound(view: &View, claim: &Object) -> Vec<Action> {
     let volume = view.get(&PERSISTENT_VOLUMES, &ObjectKey::new("", str_at(claim, "/spec/volumeName")));
     let Some(volume) = volume.filter(|volume| is_reserved_for(volume, claim)) else {
@@ -41,6 +41,10 @@ fn keep_bound(view: &View, claim: &Object) -> Vec<Action> {
             Action::warning(claim, "ClaimLost", message),
         ];
     };
+    let class = view.get(&STORAGE_CLASSES, &ObjectKey::new("", str_at(claim, "/spec/storageClassName")));
+    if let Some(expanded) = class.and_then(|class| provision::expanded(volume, claim, class)) {
+        return vec![Action::update(PERSISTENT_VOLUMES, expanded)];
+    }
     let status = json!({"phase": "Bound", "accessModes": volume["spec"]["accessModes"],
         "capacity": {"storage": volume["spec"]["capacity"]["storage"]}});
     let bound = with_status(claim, status);

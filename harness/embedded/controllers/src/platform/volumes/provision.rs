@@ -1,11 +1,11 @@
-//! Dynamic provisioning of volumes as host directories.
+//! Dynamic provisioning of volumes as host directories, and their expansion.
 
 use std::path::Path;
 
 use embedded_apimachinery::Object;
 use embedded_apimachinery::object::{self, str_at};
 use embedded_apimachinery::resource::PERSISTENT_VOLUMES;
-use embedded_apimachinery::volume_match::{claim_reference, requested};
+use embedded_apimachinery::volume_match::{capacity, claim_reference, requested};
 use serde_json::{Value, json};
 
 use super::{LOCAL_PROVISIONER, PROVISIONED_BY, PROVISIONER};
@@ -65,6 +65,18 @@ fn make(claim: &Object, class: &Object, node: Option<&str>, root: &Path) -> Vec<
         Action::create(PERSISTENT_VOLUMES, volume),
         Action::normal(claim, "ProvisioningSucceeded", format!("Successfully provisioned volume {volume_name}")),
     ]
+}
+
+/// The volume with the size that its claim has grown to. `None` if it is large enough or cannot grow: as on K3s, those
+/// of [`LOCAL_PROVISIONER`] do not. A directory has no size, so only the number changes.
+pub fn expanded(volume: &Value, claim: &Value, class: &Value) -> Option<Value> {
+    let can_grow = object::annotation(volume, PROVISIONED_BY) == Some(PROVISIONER)
+        && object::bool_at(class, "/allowVolumeExpansion");
+    (can_grow && capacity(volume).milli() < requested(claim).milli()).then(|| {
+        let mut volume = volume.clone();
+        volume["spec"]["capacity"]["storage"] = requested(claim).to_string().into();
+        volume
+    })
 }
 
 fn only_on(node: &str) -> Value {

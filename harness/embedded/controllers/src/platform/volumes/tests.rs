@@ -199,6 +199,27 @@ fn a_claim_that_names_its_volume_gets_that_one_or_none() {
 }
 
 #[test]
+fn a_volume_grows_with_its_claim_if_its_class_and_provisioner_can() {
+    for (change, expected) in [
+        (json!({}), "2Gi"),
+        (json!({"allowVolumeExpansion": false}), "1Gi"),
+        (json!({"provisioner": LOCAL_PROVISIONER}), "1Gi"),
+    ] {
+        let mut cluster = Cluster::new();
+        let mut class = default_storage_class();
+        class.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
+        cluster.create(&STORAGE_CLASSES, class);
+        let mut selected = claim("c", "1Gi", "standard");
+        object::set_annotation(&mut selected, volume_match::SELECTED_NODE, "n1");
+        cluster.create(&PERSISTENT_VOLUME_CLAIMS, selected);
+        let grow = |claim: &mut Value| claim["spec"]["resources"]["requests"]["storage"] = "2Gi".into();
+        cluster.modify(&PERSISTENT_VOLUME_CLAIMS, "ns", "c", grow);
+        assert_eq!(cluster.volumes()[0]["spec"]["capacity"]["storage"], expected, "{change}");
+        assert_eq!(cluster.claim("c")["status"]["capacity"]["storage"], expected, "{change}");
+    }
+}
+
+#[test]
 fn a_claim_whose_volume_vanished_is_lost() {
     let mut cluster = Cluster::new();
     cluster.create(&PERSISTENT_VOLUMES, volume("v", "1Gi"));
