@@ -148,7 +148,9 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let claims = manifests.of_kind("PersistentVolumeClaim").map(|claim| &claim.object);
     let templates =
         manifests.of_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
-    let named = claims.chain(templates).filter_map(|claim| claim["spec"]["storageClassName"].as_str());
+    let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
+    let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
+    let named = claims.chain(templates).chain(ephemeral).filter_map(|claim| claim["spec"]["storageClassName"].as_str());
     named
         .filter(|name| !name.is_empty() && !manifests.of_kind("StorageClass").any(|class| class.name() == *name))
         .collect()
@@ -185,10 +187,10 @@ fn runtime_class(name: &str) -> Value {
 }
 
 /// A generated StorageClass. Existing volumes are not provisioned again, so the class is safe when the manifests define
-/// volumes.
+/// volumes. Claims may grow, since nothing is known about the class that it stands for.
 fn storage_class(name: &str) -> Value {
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
-        "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer"})
+        "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true})
 }
 
 fn list(names: &BTreeSet<&str>) -> Vec<String> {

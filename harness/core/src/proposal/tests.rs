@@ -386,6 +386,18 @@ fn missing_storage_class_is_created_on_a_stand_in_cluster() {
 }
 
 #[test]
+fn missing_storage_class_of_an_ephemeral_volume_is_created() {
+    let volume = "{name: tmp, ephemeral: {volumeClaimTemplate: {spec: {storageClassName: gp3}}}}";
+    let text = format!(
+        "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: b}}}}, \
+         template: {{metadata: {{labels: {{a: b}}}}, spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
+    );
+    let run = default_contract(SOURCE, &manifests(&text), true).unwrap();
+    assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
+    assert_eq!(run.objects[1]["allowVolumeExpansion"], true);
+}
+
+#[test]
 fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: job}, spec: {runtimeClassName: gvisor, containers: [{name: c, image: i}]}}";
     let class = |name: &str| {
