@@ -14,6 +14,7 @@ const WEBHOOKS: &str = "this cluster calls no webhooks";
 const POLICIES: &str = "this cluster evaluates no ValidatingAdmissionPolicies";
 const RULES: &str = "this cluster evaluates no rules of x-kubernetes-validations";
 const LOCAL_TRAFFIC: &str = "this cluster ignores externalTrafficPolicy: a node port leads to endpoints on every node";
+const LOCAL_ENDPOINTS: &str = "this cluster ignores internalTrafficPolicy: pods reach endpoints on every node";
 const HOST_PORTS: &str = "this cluster uses hostPort for scheduling only: the node's port does not lead to the pod";
 const SHARED_PROCESSES: &str = "this cluster ignores shareProcessNamespace: each container sees only its own processes";
 
@@ -25,6 +26,7 @@ pub fn warnings(id: &GroupResource, object: &Value) -> impl Iterator<Item = &'st
         (POLICIES, *id == VALIDATING_ADMISSION_POLICY_BINDINGS),
         (RULES, *id == CUSTOM_RESOURCE_DEFINITIONS && has_rules(&object["spec"])),
         (LOCAL_TRAFFIC, *id == SERVICES && str_at(object, "/spec/externalTrafficPolicy") == "Local"),
+        (LOCAL_ENDPOINTS, *id == SERVICES && str_at(object, "/spec/internalTrafficPolicy") == "Local"),
         (HOST_PORTS, pod.is_some_and(needs_forwarding)),
         (SHARED_PROCESSES, pod.is_some_and(|pod| bool_at(pod, "/spec/shareProcessNamespace"))),
     ];
@@ -75,6 +77,7 @@ mod tests {
             (CUSTOM_RESOURCE_DEFINITIONS, definition(json!([{"rule": "self.a > 0"}])), vec![RULES]),
             (CUSTOM_RESOURCE_DEFINITIONS, definition(json!([])), vec![]),
             (SERVICES, service("Local"), vec![LOCAL_TRAFFIC]),
+            (SERVICES, json!({"spec": {"internalTrafficPolicy": "Local"}}), vec![LOCAL_ENDPOINTS]),
             (SERVICES, service("Cluster"), vec![]),
             (DEPLOYMENTS, workload(listening(80, false)), vec![HOST_PORTS]),
             (PODS, listening(80, true), vec![]),
