@@ -908,11 +908,16 @@ accepted:
     overlays: [production]
     reason: the quota of CPU has no room for the autoscalers' maximum (finding 18)
     link: FINDINGS.md#finding-18
-  - promise: redis.quorum
+  - &redis-has-moved
+    promise: redis.quorum
     check: drain.quorum/unavailability
+    subject: redis
     cause: stale-dns
+    overlays: [production]
     reason: clients know Redis nodes by name, and DNS may keep the old address of an evicted one for 30 s (finding 49)
     link: FINDINGS.md#finding-49
+  # The gateway keeps jobs in Redis.
+  - {<<: *redis-has-moved, subject: jobs}
   - promise: monitoring
     check: monitoring.scrape/target-scraped
     subject: cordum-nats-monitor

@@ -15,14 +15,22 @@ pub struct PodAddress {
     pub since_us: u64,
 }
 
-/// The DNS name that was stale for longest within `gap` while its pod was ready, and for how many microseconds. `pods`
-/// must be in chronological order.
+/// How long after its pod is ready a wrong answer can come from a cache, in microseconds: 30 s, and a slow lookup.
+const CACHED_AT_MOST_US: u64 = 35_000_000;
+
+/// How soon after the last stale answer a gap ends if that was its cause, in microseconds: clients need time to give up
+/// on the old address.
+const SERVED_WITHIN_US: u64 = 10_000_000;
+
+/// The DNS name that was stale for longest within `gap` while its pod was ready, and for how many microseconds. It must
+/// have been stale until shortly before the gap ended. `pods` must be in chronological order.
 pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<(&'a str, u64)> {
     let stale = history.observations.iter().filter_map(|observation| {
         let Observation::Lookup { name, addresses, at_us } = observation else { return None };
         let pod = pods.iter().rfind(|it| Some(it.pod.as_str()) == name.split('.').next() && it.since_us <= *at_us)?;
         let is_wrong = !addresses.contains(pod.address.as_ref()?) && (gap.from_us..=gap.to_us).contains(at_us);
-        is_wrong.then(|| (name.as_str(), at_us - pod.since_us.max(gap.from_us)))
+        let is_cause = at_us - pod.since_us <= CACHED_AT_MOST_US && at_us + SERVED_WITHIN_US >= gap.to_us;
+        (is_wrong && is_cause).then(|| (name.as_str(), at_us - pod.since_us.max(gap.from_us)))
     });
     stale.max_by_key(|(_, us)| *us)
 }
@@ -54,6 +62,22 @@ mod tests {
             let observations = vec![Observation::Lookup { name: name.into(), addresses, at_us }];
             let history = History { observations, ..History::default() };
             assert_eq!(stalest(&history, &pods, &gap).map(|(_, us)| us), expected, "{name} at {at_us}");
+        }
+    }
+
+    #[test]
+    fn only_a_cached_answer_whose_expiry_ends_the_gap_explains_it() {
+        const SECOND: u64 = 1_000_000;
+        let pods = [PodAddress { pod: "db-0".into(), address: Some("10.0.0.2".into()), since_us: 5 * SECOND }];
+        for (why, wrong_until, gap_until, expected) in [
+            ("clients are served once it expires", 30, 33, Some(25)),
+            ("the store stays down", 22, 40, None),
+            ("the name never resolves again", 90, 90, None),
+        ] {
+            let lookup = |at| Observation::Lookup { name: "db-0.db".into(), addresses: vec![], at_us: at * SECOND };
+            let history = History { observations: (0..=wrong_until).map(lookup).collect(), ..History::default() };
+            let gap = Gap { from_us: 0, to_us: gap_until * SECOND, untried_us: 0 };
+            assert_eq!(stalest(&history, &pods, &gap).map(|(_, us)| us / SECOND), expected, "{why}");
         }
     }
 }
