@@ -92,6 +92,10 @@ impl Cluster for IneffectiveCluster {
         self.real.capabilities().difference(&self.without).copied().collect()
     }
 
+    async fn flush_dns_cache(&self) -> Result<(), Error> {
+        self.real.flush_dns_cache().await
+    }
+
     fn workers(&self) -> &[String] {
         &[]
     }

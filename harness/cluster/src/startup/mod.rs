@@ -33,7 +33,7 @@ use creators::Creators;
 use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
 use kube::ResourceExt;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -86,8 +86,8 @@ pub struct Startup {
     begun: Option<Instant>,
     /// The pods' last observed state, and when it last changed.
     last_change: Option<(Vec<PodState>, Instant)>,
-    /// The stale DNS answers that have excused a crash loop, and when the last of them has expired.
-    stale_answers: Vec<Delay>,
+    /// The names whose stale DNS answers have excused a crash loop, and when the last of those answers has expired.
+    stale_names: HashSet<String>,
     stale_until: Option<Instant>,
 }
 
@@ -154,12 +154,12 @@ impl Startup {
     /// Whether a problem that seemed certain may still resolve: a program may exit until DNS stops giving it stale
     /// answers. Crashes then count again once those have expired. `met` are the delays of the problem's pod.
     pub fn is_excused(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
-        if !matches!(problem.cause, StartupCause::CrashLoop { .. }) {
+        let mut stale = met.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
+        if !matches!(problem.cause, StartupCause::CrashLoop { .. }) || stale.peek().is_none() {
             return false;
         }
-        for answer in met.iter().filter(|delay| delay.kind == DelayKind::DnsCache) {
-            if !self.stale_answers.contains(answer) {
-                self.stale_answers.push(answer.clone());
+        for answer in stale {
+            if self.stale_names.insert(answer.of.clone()) {
                 self.stale_until = Some(now + DNS_CACHED_FOR);
             }
         }
