@@ -4,6 +4,7 @@
 use super::availability::Gap;
 use crate::history::{History, Observation};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A pod's address from a point in time on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,22 +23,54 @@ const CACHED_AT_MOST_US: u64 = 35_000_000;
 /// on the old address.
 const SERVED_WITHIN_US: u64 = 10_000_000;
 
-/// The DNS name that was stale for longest within `gap` while its pod was ready, and for how many microseconds. It must
-/// have been stale until shortly before the gap ended. `pods` must be in chronological order.
-pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<(&'a str, u64)> {
-    let stale = history.observations.iter().filter_map(|observation| {
-        let Observation::Lookup { name, addresses, at_us } = observation else { return None };
-        let pod = pods.iter().rfind(|it| Some(it.pod.as_str()) == name.split('.').next() && it.since_us <= *at_us)?;
-        let is_wrong = !addresses.contains(pod.address.as_ref()?) && (gap.from_us..=gap.to_us).contains(at_us);
-        let is_cause = at_us - pod.since_us <= CACHED_AT_MOST_US && at_us + SERVED_WITHIN_US >= gap.to_us;
-        (is_wrong && is_cause).then(|| (name.as_str(), at_us - pod.since_us.max(gap.from_us)))
-    });
-    stale.max_by_key(|(_, us)| *us)
+/// What the stale answers for one DNS name contributed to a gap. Times are in microseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stale<'a> {
+    pub name: &'a str,
+    /// For how long the name was stale while its pod was ready.
+    pub us: u64,
+    /// The longest gap that would have remained without that. A pod that is recreated twice leaves two.
+    pub remaining_us: u64,
+}
+
+/// The name whose stale answers explain most of `gap`. It must have been stale until shortly before the gap ended.
+/// `pods` must be in chronological order.
+pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<Stale<'a>> {
+    // For each name and each time that its pod became ready, the last wrong answer.
+    let mut wrong: BTreeMap<&str, BTreeMap<u64, u64>> = BTreeMap::new();
+    for observation in &history.observations {
+        let Observation::Lookup { name, addresses, at_us } = observation else { continue };
+        let pod = pods.iter().rfind(|it| Some(it.pod.as_str()) == name.split('.').next() && it.since_us <= *at_us);
+        let Some(PodAddress { address: Some(address), since_us, .. }) = pod else { continue };
+        if !addresses.contains(address) && (gap.from_us..=gap.to_us).contains(at_us) {
+            let last_us = wrong.entry(name).or_default().entry(*since_us).or_default();
+            *last_us = (*last_us).max(*at_us);
+        }
+    }
+    wrong.iter().filter_map(|(name, periods)| stale(name, periods, gap)).min_by_key(|stale| stale.remaining_us)
+}
+
+/// `None` if these periods of wrong answers, by their beginning and end, are not those of a cache that caused the gap.
+fn stale<'a>(name: &'a str, periods: &BTreeMap<u64, u64>, gap: &Gap) -> Option<Stale<'a>> {
+    let (mut us, mut longest_us, mut last_us) = (0, 0, gap.from_us);
+    for (ready_us, until_us) in periods {
+        if until_us - ready_us > CACHED_AT_MOST_US {
+            return None;
+        }
+        let from_us = (*ready_us).max(last_us);
+        us += until_us - from_us;
+        longest_us = longest_us.max(from_us - last_us);
+        last_us = *until_us;
+    }
+    let to_reconnect_us = gap.to_us - last_us;
+    (to_reconnect_us <= SERVED_WITHIN_US).then_some(Stale { name, us, remaining_us: longest_us + to_reconnect_us })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SECOND: u64 = 1_000_000;
 
     #[test]
     fn a_name_is_stale_while_its_pod_is_ready_at_another_address() {
@@ -61,13 +94,12 @@ mod tests {
             let addresses = addresses.iter().map(|address| (*address).to_owned()).collect();
             let observations = vec![Observation::Lookup { name: name.into(), addresses, at_us }];
             let history = History { observations, ..History::default() };
-            assert_eq!(stalest(&history, &pods, &gap).map(|(_, us)| us), expected, "{name} at {at_us}");
+            assert_eq!(stalest(&history, &pods, &gap).map(|stale| stale.us), expected, "{name} at {at_us}");
         }
     }
 
     #[test]
     fn only_a_cached_answer_whose_expiry_ends_the_gap_explains_it() {
-        const SECOND: u64 = 1_000_000;
         let pods = [PodAddress { pod: "db-0".into(), address: Some("10.0.0.2".into()), since_us: 5 * SECOND }];
         for (why, wrong_until, gap_until, expected) in [
             ("clients are served once it expires", 30, 33, Some(25)),
@@ -77,7 +109,21 @@ mod tests {
             let lookup = |at| Observation::Lookup { name: "db-0.db".into(), addresses: vec![], at_us: at * SECOND };
             let history = History { observations: (0..=wrong_until).map(lookup).collect(), ..History::default() };
             let gap = Gap { from_us: 0, to_us: gap_until * SECOND, untried_us: 0 };
-            assert_eq!(stalest(&history, &pods, &gap).map(|(_, us)| us / SECOND), expected, "{why}");
+            assert_eq!(stalest(&history, &pods, &gap).map(|stale| stale.us / SECOND), expected, "{why}");
         }
+    }
+
+    #[test]
+    fn stale_answers_join_the_gaps_of_a_pod_that_is_recreated_twice() {
+        let pods = [(34, None), (43, Some("b")), (55, None), (65, Some("c"))].map(|(since, address)| PodAddress {
+            pod: "db-0".into(),
+            address: address.map(str::to_owned),
+            since_us: since * SECOND,
+        });
+        let lookup = |at| Observation::Lookup { name: "db-0.db".into(), addresses: vec![], at_us: at * SECOND };
+        let history = History { observations: (35..=86).map(lookup).collect(), ..History::default() };
+        let gap = Gap { from_us: 34 * SECOND, to_us: 88 * SECOND, untried_us: 0 };
+        let expected = Stale { name: "db-0.db", us: 32 * SECOND, remaining_us: 13 * SECOND };
+        assert_eq!(stalest(&history, &pods, &gap), Some(expected));
     }
 }

@@ -202,9 +202,9 @@ impl Unavailability {
 
     /// The DNS name without whose stale answers a gap would not have exceeded the limit, and how long it was stale.
     fn stale_name<'h>(&self, histories: &[&'h History], gap: &Gap) -> Option<(&'h str, u64)> {
-        let excess_us = gap.length_us().checked_sub(self.limit_us).filter(|us| *us > 0)?;
         let stale = histories.iter().filter_map(|history| dns::stalest(history, &self.pods, gap));
-        stale.max_by_key(|(_, stale_us)| *stale_us).filter(|(_, stale_us)| *stale_us >= excess_us)
+        let stale = stale.min_by_key(|stale| stale.remaining_us)?;
+        (gap.length_us() > self.limit_us && stale.remaining_us <= self.limit_us).then_some((stale.name, stale.us))
     }
 
     fn judge(
