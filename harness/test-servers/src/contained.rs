@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use gauntlet_cluster::host::programs;
-use testcontainers::core::WaitFor;
+use testcontainers::core::{BuildImageOptions, WaitFor};
 use testcontainers::runners::{AsyncBuilder, AsyncRunner};
 use testcontainers::{ContainerAsync, GenericBuildableImage, GenericImage, Image, ImageExt};
 use tokio::runtime::Runtime;
@@ -155,6 +155,9 @@ impl Drop for Server {
 }
 
 /// An image with one program, the libraries that it is linked with, and a place for its data.
+///
+/// Built without the cache: cached intermediate images are shared, and a test that removes its image would remove them
+/// under another test's build ("failed to get digest").
 fn build(runtime: &Runtime, image: &str, program: &str) -> GenericImage {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("root");
@@ -168,7 +171,7 @@ fn build(runtime: &Runtime, image: &str, program: &str) -> GenericImage {
     let made = GenericBuildableImage::new(image, "made")
         .with_dockerfile_string("FROM scratch\nCOPY root /\nENV PATH=/usr/bin\n")
         .with_file(&root, "root")
-        .build_image();
+        .build_image_with(BuildImageOptions::new().with_no_cache(true));
     runtime.block_on(made).expect("the image is built")
 }
 
