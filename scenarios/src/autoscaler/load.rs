@@ -136,26 +136,45 @@ impl Target {
             let slow = NotObserved::SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.most };
             return ctx.record(self.check(ctx, names::MAXIMUM_STARTS).unknown(Finding::not_observed(slow)));
         }
-        let mut last_seen = String::new();
+        self.await_maximum(ctx).await;
+    }
+
+    /// Records whether all pods that the autoscaler wants become ready.
+    async fn await_maximum(&self, ctx: &ScenarioContext) {
+        let (workload, view) = (self.workload(), ctx.view());
+        let (mut last_seen, mut most_ready) = (String::new(), 0);
         let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
             None => Ok(()),
             Some(seen) => {
+                let ready = workload.counts(snapshot).and_then(|(ready, _)| usize::try_from(ready).ok());
+                most_ready = most_ready.max(ready.unwrap_or(0));
                 last_seen.clone_from(&seen);
                 Err(seen)
             }
         };
-        let ready = view.until(&format!("all pods of {name} to be ready"), READY_WITHIN, progress, is_ready).await;
-        let check = self.check(ctx, names::MAXIMUM_STARTS);
-        let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        ctx.record(match (ready, &problems[..]) {
+        let what = format!("all pods of {} to be ready", self.scaled.name);
+        let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
+        let (check, snapshot) = (self.check(ctx, names::MAXIMUM_STARTS), view.snapshot());
+        let problems = problems(std::slice::from_ref(&workload), &snapshot, &Existing::default());
+        let never_ready = workload.pods(&snapshot).count().saturating_sub(most_ready);
+        ctx.record(match (ready, only_quota(&problems, never_ready)) {
             (Ok(()), _) => check.held(Finding::AsExpected),
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
             (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
                 check.unknown(timed_out(READY_WITHIN, last_seen))
             }
-            (Err(_), [only]) if only.cause.is_quota() => check.broken(Finding::not_started(only.cause.clone())),
-            (Err(_), _) => check.broken(timed_out(READY_WITHIN, last_seen)),
+            (Err(_), Some(quota)) => check.broken(Finding::not_started(quota.clone())),
+            (Err(_), None) => check.broken(timed_out(READY_WITHIN, last_seen)),
         });
+    }
+}
+
+/// The refusal by a quota, if nothing else keeps the workload from its maximum. `never_ready` counts the pods that the
+/// quota admitted and that did not become ready.
+fn only_quota(problems: &[Problem], never_ready: usize) -> Option<&StartupCause> {
+    match problems {
+        [only] if only.cause.is_quota() && never_ready == 0 => Some(&only.cause),
+        _ => None,
     }
 }
 
@@ -191,6 +210,24 @@ mod tests {
     use super::*;
     use gauntlet_cluster::startup::Workload;
 
+    fn problem(cause: StartupCause) -> Problem {
+        Problem { workload: Workload::new("Deployment", "shop", "web"), pod: None, container: None, cause }
+    }
+
+    #[test]
+    fn a_quota_is_the_cause_only_if_the_admitted_pods_became_ready() {
+        let quota = || problem(StartupCause::PodsRefused { message: "exceeded quota: cpu".to_owned() });
+        let pending = || problem(StartupCause::NotScheduled { message: "no node".to_owned() });
+        for (problems, never_ready, expected) in [
+            (vec![quota()], 0, true),
+            (vec![quota()], 1, false),
+            (vec![quota(), pending()], 0, false),
+            (vec![pending()], 0, false),
+        ] {
+            assert_eq!(only_quota(&problems, never_ready).is_some(), expected, "{problems:?}, {never_ready}");
+        }
+    }
+
     #[test]
     fn only_insufficient_node_resources_are_inconclusive() {
         let waits = |message: &str| StartupCause::NotScheduled { message: message.to_owned() };
@@ -202,8 +239,6 @@ mod tests {
             (vec![no_room(), StartupCause::PodsRefused { message: "exceeded quota".to_owned() }], false),
             (vec![StartupCause::NotReady { after_us: 1, message: "Insufficient funds".to_owned() }], false),
         ] {
-            let workload = Workload::new("Deployment", "shop", "web");
-            let problem = |cause| Problem { workload: workload.clone(), pod: None, container: None, cause };
             let problems: Vec<Problem> = causes.into_iter().map(problem).collect();
             assert_eq!(is_only_room_lacking(&problems), expected, "{problems:?}");
         }
