@@ -4,6 +4,7 @@ mod explain;
 
 use crate::retry::{RetryPolicy, RetryStats};
 use crate::tls::Signers;
+use crate::warnings::WarningService;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::{Error, suggest};
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::timeout;
 use tower::buffer::BufferLayer;
+use tower::layer::layer_fn;
 use tower::retry::RetryLayer;
 use x509_parser::time::ASN1Time;
 
@@ -106,7 +108,8 @@ impl Access {
         let builder = ClientBuilder::try_from(config).map_err(|error| why(error).doing(doing()))?;
         let retry_stats = RetryStats::default();
         let retry = RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
-        let client = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&retry).build();
+        let builder = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&retry);
+        let client = builder.with_layer(&layer_fn(WarningService)).build();
         let (kubeconfig, signers) = (path.to_owned(), Signers::default());
         let (is_shared, context) = (false, None);
         Ok(Self { client, kubeconfig, context, server, is_shared, retry_stats, certificate_expired, signers })

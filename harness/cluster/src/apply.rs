@@ -3,6 +3,7 @@
 use crate::access::{Access, MANAGER, RUN_LABEL, error_message};
 use crate::apply_order;
 use crate::ownership;
+use crate::warnings::Warnings;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::lint::WITHOUT_NAME;
@@ -13,6 +14,7 @@ use kube::core::{GroupVersionKind, TypeMeta};
 use kube::discovery::{ApiCapabilities, ApiResource, Discovery, Scope};
 use kube::runtime::wait::{await_condition, conditions};
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
@@ -24,6 +26,9 @@ const ACCOUNT_COMES_WITHIN: Duration = Duration::from_secs(10);
 
 /// The retry interval; a watch would need an extra permission.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The API's warnings about applied objects, each with its objects as `Kind namespace/name`.
+pub type Warned = BTreeMap<String, Vec<String>>;
 
 /// Why objects could not be applied.
 #[derive(Debug)]
@@ -64,15 +69,16 @@ impl From<NotApplied> for Error {
 ///
 /// # Errors
 /// Lists every object that the API refused, with its message.
-pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, Error> {
-    Ok(apply_or_refusals(access, run, objects).await?)
+pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<(), Error> {
+    apply_or_refusals(access, run, objects).await?;
+    Ok(())
 }
 
-/// Like [`apply`], but returns the refusals individually.
+/// Like [`apply`], but returns the API's warnings, or the refusals individually.
 ///
 /// # Errors
 /// As [`apply`].
-pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, NotApplied> {
+pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<Warned, NotApplied> {
     apply_in(access, run, objects, false).await
 }
 
@@ -125,8 +131,9 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
 ///
 /// # Errors
 /// As [`apply`].
-pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>) -> Result<usize, Error> {
-    Ok(apply_in(access, run, objects, true).await?)
+pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>) -> Result<(), Error> {
+    apply_in(access, run, objects, true).await?;
+    Ok(())
 }
 
 /// Applies objects in the run's namespaces, or with `among_others` in any.
@@ -135,7 +142,7 @@ pub(crate) async fn apply_in(
     run: &str,
     objects: Vec<Value>,
     among_others: bool,
-) -> Result<usize, NotApplied> {
+) -> Result<Warned, NotApplied> {
     Applying { access, run, among_others, dry_run: false }.apply(objects).await
 }
 
@@ -182,14 +189,14 @@ fn is_about_the_object(code: u16, message: &str) -> bool {
 }
 
 impl Applying<'_> {
-    async fn apply(&self, mut objects: Vec<Value>) -> Result<usize, NotApplied> {
+    async fn apply(&self, mut objects: Vec<Value>) -> Result<Warned, NotApplied> {
         apply_order::by_dependency(&mut objects);
         let count = objects.len();
         let is_definition = |object: &Value| object["kind"] == "CustomResourceDefinition";
         let (definitions, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(is_definition);
-        let mut refusals = Vec::new();
+        let (mut refusals, mut warned) = (Vec::new(), Warned::new());
         if !definitions.is_empty() {
-            refusals = self.apply_all(definitions.clone()).await?;
+            refusals = self.apply_all(definitions.clone(), &mut warned).await?;
             for definition in &definitions {
                 let object = name_of(definition);
                 if !self.dry_run && !refusals.iter().any(|refusal| refusal.object == object) {
@@ -198,19 +205,21 @@ impl Applying<'_> {
                 }
             }
         }
-        refusals.extend(self.apply_all(others).await?);
-        if refusals.is_empty() { Ok(count) } else { Err(NotApplied::Refused { refusals, of: count }) }
+        refusals.extend(self.apply_all(others, &mut warned).await?);
+        if refusals.is_empty() { Ok(warned) } else { Err(NotApplied::Refused { refusals, of: count }) }
     }
 
     /// Applies objects of kinds that are served already.
-    async fn apply_all(&self, objects: Vec<Value>) -> Result<Vec<Refusal>, NotApplied> {
+    async fn apply_all(&self, objects: Vec<Value>, warned: &mut Warned) -> Result<Vec<Refusal>, NotApplied> {
         let kinds = self.access.kinds().await.with_context(|| "cannot discover the API's kinds");
         let kinds = kinds.map_err(NotApplied::Error)?;
         let mut refusals = Vec::new();
         for mut object in objects {
             label(&mut object, self.run);
-            if let Err(Refused { message, is_invalid }) = self.apply_in_time(&kinds, &object).await {
-                refusals.push(Refusal { object: name_of(&object), message, is_invalid });
+            let name = name_of(&object);
+            match self.apply_in_time(&kinds, &object).await {
+                Ok(warnings) => warnings.into_iter().for_each(|it| warned.entry(it).or_default().push(name.clone())),
+                Err(Refused { message, is_invalid }) => refusals.push(Refusal { object: name, message, is_invalid }),
             }
         }
         Ok(refusals)
@@ -227,8 +236,8 @@ impl Applying<'_> {
         }
     }
 
-    /// Applies an object, retrying while the refusal is transient.
-    async fn apply_in_time(&self, kinds: &Discovery, object: &Value) -> Result<(), Refused> {
+    /// Applies an object, retrying while the refusal is transient. Returns the API's warnings.
+    async fn apply_in_time(&self, kinds: &Discovery, object: &Value) -> Result<Vec<String>, Refused> {
         let started = Instant::now();
         loop {
             match self.apply_one(kinds, object).await {
@@ -240,7 +249,7 @@ impl Applying<'_> {
         }
     }
 
-    async fn apply_one(&self, kinds: &Discovery, object: &Value) -> Result<(), Refused> {
+    async fn apply_one(&self, kinds: &Discovery, object: &Value) -> Result<Vec<String>, Refused> {
         let (resource, capabilities) = resolve(kinds, object)?;
         let name = object["metadata"]["name"].as_str().ok_or_else(|| Refused::invalid(WITHOUT_NAME))?;
         let namespace = object["metadata"]["namespace"].as_str();
@@ -256,12 +265,24 @@ impl Applying<'_> {
             {
                 // An existing CRD works as well as one that the run applies.
                 let serves = object["kind"] == "CustomResourceDefinition";
-                return if serves { Ok(()) } else { Err("it exists already and is not this run's".to_owned().into()) };
+                return if serves {
+                    Ok(vec![])
+                } else {
+                    Err("it exists already and is not this run's".to_owned().into())
+                };
             }
         }
+        self.patch(&api, name, object).await.map_err(|error| Refused::by_api(&error))
+    }
+
+    /// Like [`Api::patch`], which does not return warnings.
+    async fn patch(&self, api: &Api<DynamicObject>, name: &str, object: &Value) -> Result<Vec<String>, kube::Error> {
         let parameters = PatchParams { dry_run: self.dry_run, ..PatchParams::apply(MANAGER).force() };
-        api.patch(name, &parameters, &Patch::Apply(object)).await.map_err(|error| Refused::by_api(&error))?;
-        Ok(())
+        let request = kube::core::Request::new(api.resource_url()).patch(name, &parameters, &Patch::Apply(object));
+        let (mut request, warnings) = (request.map_err(kube::Error::BuildRequest)?, Warnings::default());
+        request.extensions_mut().insert(warnings.clone());
+        self.access.client.request_text(request).await?;
+        Ok(warnings.take())
     }
 
     /// Checks that the run may create objects in the namespace.

@@ -64,6 +64,7 @@ pub mod tokens;
 pub mod traffic;
 pub mod view;
 pub mod volumes;
+mod warnings;
 
 pub use access::Access;
 pub use progress::Progress;

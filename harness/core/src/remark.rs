@@ -46,6 +46,8 @@ pub enum Remark {
     ConstraintsRemoved { constraints: Vec<String> },
     /// Requests of pods that exceed what this machine has, rounded up.
     Shortage { cpus: Option<u64>, memory_gib: Option<u64> },
+    /// The API accepted these objects, as `Kind namespace/name`, with a warning.
+    ApiWarning { warning: String, objects: Vec<String> },
     /// ConfigMaps in which this run's key verifies tokens.
     OwnTokenKey { config_maps: Vec<String> },
     /// Objects of the contract that the overlay lacks or that differ in it, each with its name.

@@ -403,7 +403,13 @@ impl Deployer<'_> {
         let apply = async {
             match apply::apply_or_refusals(access, self.run, self.release.objects.clone()).await {
                 Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|it| it.is_invalid) => Ok(refusals),
-                applied => applied.map(|_| vec![]).map_err(Error::from),
+                Err(error) => Err(Error::from(error)),
+                Ok(warned) => {
+                    for (warning, objects) in warned {
+                        self.emitter.emit(Event::Remark { remark: Remark::ApiWarning { warning, objects } });
+                    }
+                    Ok(vec![])
+                }
             }
         };
         let refusals = stages.stage(Stage::Apply, format!("{} objects", self.release.objects.len()), apply).await?;

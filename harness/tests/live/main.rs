@@ -32,6 +32,7 @@ live_test::main_of_waiting_tests![
     manifests::a_healthy_deployment_passes_and_generated_secrets_are_reported,
     manifests::a_dangling_reference_fails_the_deployment,
     manifests::a_service_that_does_not_answer_keeps_no_other_from_being_judged,
+    manifests::warnings_of_the_api_are_reported_with_their_objects,
     manifests::a_misspelt_official_image_gets_no_stand_in,
     manifests::pods_write_to_this_machine_only_where_that_is_allowed,
     manifests::images_of_tools_have_what_scripts_use,

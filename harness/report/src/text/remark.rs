@@ -41,6 +41,7 @@ pub fn remark(remark: &Remark) -> String {
             format!("no node of this cluster has {}: pods run without it", constraints.join(", "))
         }
         Remark::Shortage { cpus, memory_gib } => shortage(*cpus, *memory_gib),
+        Remark::ApiWarning { warning, objects } => api_warning(warning, objects),
         Remark::OwnTokenKey { config_maps } => format!(
             "tokens are verified with a key generated for this run, since only the issuer can sign real ones: in \
              ConfigMap {} it replaces the URL of the issuer's keys",
@@ -166,6 +167,14 @@ fn shortage(cpus: Option<u64>, memory_gib: Option<u64>) -> String {
     let missing = [cpus.map(|cpus| format!("{cpus} CPUs")), memory_gib.map(|gib| format!("{gib} GiB of memory"))];
     let missing: Vec<String> = missing.into_iter().flatten().collect();
     format!("this machine does not have {}: pods run without it", missing.join(" and "))
+}
+
+fn api_warning(warning: &str, objects: &[String]) -> String {
+    let named = match objects {
+        [first, _, _, _, ..] => format!("{first} and {} more objects", objects.len() - 1),
+        few => few.join(", "),
+    };
+    format!("the API warns about {named}: {warning}")
 }
 
 fn misfits(differences: &[(String, PropertyDifference)]) -> String {
