@@ -236,8 +236,8 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
 pub fn warnings_of_the_api_are_reported_with_their_objects() {
     live_test::require_root();
     let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
-    let says = "the API warns about Service shop/web: this cluster ignores internalTrafficPolicy";
-    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 0, &[says]);
+    let says = ["API warning: this cluster ignores internalTrafficPolicy", "(Service shop/web)"];
+    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 0, &says);
 }
 
 pub fn a_misspelt_official_image_gets_no_stand_in() {

@@ -7,6 +7,7 @@ use super::target::{Target, has_autoscaler, targets, timed_out};
 use super::{pace, thresholds};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
+use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
@@ -17,6 +18,9 @@ use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Subject, Unit, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -142,22 +146,20 @@ impl Target {
     /// Records whether all pods that the autoscaler wants become ready.
     async fn await_maximum(&self, ctx: &ScenarioContext) {
         let (workload, view) = (self.workload(), ctx.view());
-        let (mut last_seen, mut most_ready) = (String::new(), 0);
+        let (mut last_seen, mut starts) = (String::new(), Starts::default());
         let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
             None => Ok(()),
             Some(seen) => {
-                let ready = workload.counts(snapshot).and_then(|(ready, _)| usize::try_from(ready).ok());
-                most_ready = most_ready.max(ready.unwrap_or(0));
+                starts.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
                 last_seen.clone_from(&seen);
                 Err(seen)
             }
         };
         let what = format!("all pods of {} to be ready", self.scaled.name);
         let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
-        let (check, snapshot) = (self.check(ctx, names::MAXIMUM_STARTS), view.snapshot());
-        let problems = problems(std::slice::from_ref(&workload), &snapshot, &Existing::default());
-        let never_ready = workload.pods(&snapshot).count().saturating_sub(most_ready);
-        ctx.record(match (ready, only_quota(&problems, never_ready)) {
+        let check = self.check(ctx, names::MAXIMUM_STARTS);
+        let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
+        ctx.record(match (ready, only_quota(&problems, starts.overdue(Instant::now()))) {
             (Ok(()), _) => check.held(Finding::AsExpected),
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
             (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
@@ -166,6 +168,26 @@ impl Target {
             (Err(_), Some(quota)) => check.broken(Finding::not_started(quota.clone())),
             (Err(_), None) => check.broken(timed_out(READY_WITHIN, last_seen)),
         });
+    }
+}
+
+/// By pod name, since when a pod has been starting; `None` once it was ready.
+#[derive(Default)]
+struct Starts(BTreeMap<String, Option<Instant>>);
+
+impl Starts {
+    fn observe<'a>(&mut self, pods: impl Iterator<Item = &'a Pod>, now: Instant) {
+        let running = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none() && !ready::is_finished(pod));
+        let start = |pod: &Pod| {
+            let since = self.0.get(&pod.name_any()).copied().unwrap_or(Some(now));
+            (pod.name_any(), since.filter(|_| !ready::is_ready(pod)))
+        };
+        self.0 = running.map(start).collect();
+    }
+
+    /// How many pods were never ready. One that a quota admitted late in the wait has not had the time.
+    fn overdue(&self, now: Instant) -> usize {
+        self.0.values().flatten().filter(|since| now - **since > READY_WITHIN / 2).count()
     }
 }
 
@@ -225,6 +247,27 @@ mod tests {
             (vec![pending()], 0, false),
         ] {
             assert_eq!(only_quota(&problems, never_ready).is_some(), expected, "{problems:?}, {never_ready}");
+        }
+    }
+
+    #[test]
+    fn only_pods_that_had_time_and_were_never_ready_are_overdue() {
+        let pod = |is_ready: &str| -> Pod {
+            let status = serde_json::json!({"phase": "Running", "conditions": [{"type": "Ready", "status": is_ready}]});
+            serde_json::from_value(serde_json::json!({"metadata": {"name": "web"}, "status": status})).unwrap()
+        };
+        for (why, observations, expected) in [
+            ("never ready", [(0, Some("False")), (50, Some("False"))], 1),
+            ("ready in the end", [(0, Some("False")), (50, Some("True"))], 0),
+            ("ready earlier", [(0, Some("True")), (10, Some("False"))], 0),
+            ("admitted late", [(0, None), (50, Some("False"))], 0),
+            ("deleted", [(0, Some("False")), (50, None)], 0),
+        ] {
+            let (mut starts, begun) = (Starts::default(), Instant::now());
+            for (second, is_ready) in observations {
+                starts.observe(is_ready.map(pod).iter(), begun + Duration::from_secs(second));
+            }
+            assert_eq!(starts.overdue(begun + READY_WITHIN), expected, "{why}");
         }
     }
 

@@ -174,7 +174,8 @@ fn api_warning(warning: &str, objects: &[String]) -> String {
         [first, _, _, _, ..] => format!("{first} and {} more objects", objects.len() - 1),
         few => few.join(", "),
     };
-    format!("the API warns about {named}: {warning}")
+    // The warning comes first, since terminals shorten long lines.
+    format!("API warning: {warning} ({named})")
 }
 
 fn misfits(differences: &[(String, PropertyDifference)]) -> String {

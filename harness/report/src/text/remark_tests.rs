@@ -78,10 +78,10 @@ fn remarks_about_options_and_manifests_are_one_sentence_each() {
 fn remarks_about_the_cluster_are_one_sentence_each() {
     for (given, expected) in [
         (Remark::Omitted { kinds: kinds() }, "omitted because they have no effect on this cluster: 2 A, 1 B"),
-        (Remark::ApiWarning { warning: "old".into(), objects: two() }, "the API warns about a, b: old"),
+        (Remark::ApiWarning { warning: "old".into(), objects: two() }, "API warning: old (a, b)"),
         (
             Remark::ApiWarning { warning: "old".into(), objects: [two(), two()].concat() },
-            "the API warns about a and 3 more objects: old",
+            "API warning: old (a and 3 more objects)",
         ),
         (Remark::ConstraintsRemoved { constraints: two() }, "no node of this cluster has a, b: pods run without it"),
         (
