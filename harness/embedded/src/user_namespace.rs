@@ -28,9 +28,13 @@ const COUNT: u32 = u32::MAX - FIRST;
 /// The program's name in the state directory, where the cluster can reach it.
 const PROGRAM: &str = "program";
 
-/// The control group of supervisors, beside those of the clusters. Version 2 lets a process move others only within a group that
-/// it owns and is in.
+/// The control group of supervisors and their servers, beside those of the clusters' pods. Version 2 lets a process move others
+/// only within a group that it owns and is in.
 const SUPERVISORS: &str = "supervisors";
+
+/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has machines of its own. One that
+/// waits behind busy pods leaves endpoints and Service rules stale for seconds, and requests to a healthy deployment fail.
+const SUPERVISORS_WEIGHT: usize = 8;
 
 /// Whether a cluster should have a user namespace: the host's root starts it, without host access.
 ///
@@ -87,16 +91,25 @@ fn give_cgroups(paths: &Paths) -> Result<()> {
             }
             Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
         }
-        if mount.join("cgroup.controllers").exists() {
+        let is_unified = mount.join("cgroup.controllers").exists();
+        if is_unified {
             // This fails for controllers that cgroup v1 holds or that are already enabled.
             for controller in ["+cpu", "+memory", "+pids"] {
                 let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
             }
+        }
+        if is_unified || mount.join("cpu.shares").exists() {
             let own = all.join(SUPERVISORS);
             fs::create_dir_all(&own).doing(|| format!("create {}", own.display()))?;
             fs::write(own.join("cgroup.procs"), "0").doing(|| format!("join {}", own.display()))?;
+            if is_unified {
+                // The groups below have `cpu.weight` only from now on, and none if version 1 holds the controller.
+                let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
+            }
+            set_cpu_weight(&own, SUPERVISORS_WEIGHT);
         }
-        set_cpu_weight(&all);
+        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as all pods together.
+        set_cpu_weight(&all, std::thread::available_parallelism().map_or(1, usize::from));
         for group in [&all, &cluster] {
             give_cgroup(group).doing(|| format!("give {} to the cluster", group.display()))?;
         }
@@ -104,13 +117,11 @@ fn give_cgroups(paths: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Gives the group of all pods the default weight once for each CPU, as the kubelet does for `kubepods`. With the default
-/// alone, one busy process outside of it gets as much CPU time as all pods together.
-fn set_cpu_weight(group: &Path) {
-    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
+/// Gives a control group `times` the default weight.
+fn set_cpu_weight(group: &Path, times: usize) {
     for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
         // A hierarchy has at most one of the two, and pods run without either.
-        let _ = fs::write(group.join(file), (default * cpus).min(maximum).to_string());
+        let _ = fs::write(group.join(file), (default * times).min(maximum).to_string());
     }
 }
 

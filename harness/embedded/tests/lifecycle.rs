@@ -56,6 +56,7 @@ fn trials() -> Vec<Trial> {
         trial("a_taken_port_is_refused", a_taken_port_is_refused),
         trial("a_full_disk_is_refused", a_full_disk_is_refused),
         trial("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
+        trial("the_control_plane_has_more_cpu_weight_than_pods", the_control_plane_has_more_cpu_weight_than_pods),
         trial("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host),
         trial("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing),
         trial("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
@@ -362,6 +363,24 @@ async fn a_wrong_configuration_is_refused() -> Outcome {
         Err(other) => Err(format!("refused with {other}").into()),
         Ok(_) => Err("it was not refused".into()),
     }
+}
+
+async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
+    let (first, unified) = ("/sys/fs/cgroup/cpu", "/sys/fs/cgroup");
+    let read = |path: String| std::fs::read_to_string(path).unwrap_or_default();
+    let is_unified = read(format!("{unified}/cgroup.controllers")).split_whitespace().any(|name| name == "cpu");
+    live_test::require(is_unified || !read(format!("{first}/cpu.shares")).is_empty(), "needs the cpu controller");
+    let (mount, file, expected) =
+        if is_unified { (unified, "cpu.weight", "800") } else { (first, "cpu.shares", "8192") };
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let [members, weight] = ["cgroup.procs", file].map(|file| read(format!("{mount}/gauntlet/supervisors/{file}")));
+    let is_member = members.lines().any(|pid| pid == cluster.info().pid.to_string());
+    cluster.stop(DEADLINE).await?;
+    if is_member && weight.trim() == expected {
+        return Ok(());
+    }
+    Err(format!("the group has the weight {weight:?} and the processes {members:?}").into())
 }
 
 async fn root_in_a_pod_is_unprivileged_on_the_host() -> Outcome {
