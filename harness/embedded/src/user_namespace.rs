@@ -81,6 +81,7 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
 
 /// Makes the control group of all clusters the namespace's own, with the controllers that limits need.
 fn give_cgroups(paths: &Paths) -> Result<()> {
+    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
     for mount in cgroup_mounts(&own_mounts()) {
         let (all, cluster) = (mount.join(CGROUP_PARENT), mount.join(paths.cgroup()));
         match fs::create_dir_all(&cluster) {
@@ -91,30 +92,33 @@ fn give_cgroups(paths: &Paths) -> Result<()> {
             }
             Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
         }
-        let is_unified = mount.join("cgroup.controllers").exists();
-        if is_unified {
+        let own = all.join(SUPERVISORS);
+        if mount.join("cgroup.controllers").exists() {
             // This fails for controllers that cgroup v1 holds or that are already enabled.
             for controller in ["+cpu", "+memory", "+pids"] {
                 let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
             }
+            join(&own)?;
+            // The groups below have `cpu.weight` only from now on.
+            let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
+        } else if mount.join("cpu.shares").exists() {
+            // Version 1 needs the group only for its weight, so the cluster also runs without.
+            let _ = join(&own);
         }
-        if is_unified || mount.join("cpu.shares").exists() {
-            let own = all.join(SUPERVISORS);
-            fs::create_dir_all(&own).doing(|| format!("create {}", own.display()))?;
-            fs::write(own.join("cgroup.procs"), "0").doing(|| format!("join {}", own.display()))?;
-            if is_unified {
-                // The groups below have `cpu.weight` only from now on, and none if version 1 holds the controller.
-                let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
-            }
-            set_cpu_weight(&own, SUPERVISORS_WEIGHT);
-        }
+        set_cpu_weight(&own, SUPERVISORS_WEIGHT);
         // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as all pods together.
-        set_cpu_weight(&all, std::thread::available_parallelism().map_or(1, usize::from));
+        set_cpu_weight(&all, cpus);
         for group in [&all, &cluster] {
             give_cgroup(group).doing(|| format!("give {} to the cluster", group.display()))?;
         }
     }
     Ok(())
+}
+
+/// Moves this process into a control group, which is created if necessary.
+fn join(group: &Path) -> Result<()> {
+    fs::create_dir_all(group).doing(|| format!("create {}", group.display()))?;
+    fs::write(group.join("cgroup.procs"), "0").doing(|| format!("join {}", group.display()))
 }
 
 /// Gives a control group `times` the default weight.
