@@ -66,7 +66,7 @@ async fn end(cluster: Handle) -> Result<()> {
     Ok(cluster.stop(DEADLINE).await?)
 }
 
-/// Measures the time from launch to the first API response.
+/// Measures the time from launch, which waits for the nodes, to the first API response.
 async fn ready(config: &Config) -> Result<()> {
     let (mut started, mut ended) = (Vec::new(), Vec::new());
     for _ in 0..10 {
@@ -79,7 +79,7 @@ async fn ready(config: &Config) -> Result<()> {
         end(cluster).await?;
         ended.push(start.elapsed());
     }
-    time("launch until the API answers", &median(&mut started), Some(Duration::from_secs(1)));
+    time("launch until the nodes are ready", &median(&mut started), Some(Duration::from_secs(1)));
     time("end of an empty cluster", &median(&mut ended), None);
     Ok(())
 }

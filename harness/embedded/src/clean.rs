@@ -11,7 +11,7 @@ use crate::config::{Paths, check_id};
 use crate::error::{Error, Result};
 use crate::protocol::Report;
 use crate::state::{self, Claim, ClusterStatus};
-use crate::{rootless, sweep, user_namespace};
+use crate::{cgroups, rootless, sweep};
 
 /// Poll interval while a cluster shuts down.
 const POLL: Duration = Duration::from_millis(10);
@@ -53,7 +53,7 @@ pub fn clean(state_dir: &Path, id: &str) -> Result<()> {
     let mut left = sweep::sweep(&paths);
     left.extend(sweep::remove_directory(&paths));
     drop(claim);
-    user_namespace::remove_cgroups();
+    cgroups::remove_shared();
     if left.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: id.to_owned(), what: left }) }
 }
 

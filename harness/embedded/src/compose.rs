@@ -25,6 +25,7 @@ use crate::error::{Doing, Error, Result};
 use crate::listeners;
 use crate::network_faults::PodNetwork;
 use crate::nodes::Nodes;
+use crate::readiness;
 use crate::state::{ClusterInfo, OutsideHost, write_whole};
 
 /// The API server's port inside the cluster.
@@ -43,7 +44,7 @@ pub(crate) struct Cluster {
     tasks: JoinSet<(&'static str, Result<()>)>,
 }
 
-/// Starts everything. The API answers when this returns.
+/// Starts everything. The API answers and the nodes accept pods when this returns.
 pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Result<Cluster> {
     let paths = config.paths();
     for directory in [paths.network(), paths.nodes(), paths.volumes()] {
@@ -120,14 +121,20 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     parts.add_while_up(&switches.api, "controllers", move |life| {
         always_ok(embedded_controllers::run(api.clone(), platform.clone(), life))
     });
+    let ready = readiness::wait(dyn_api.clone(), info.nodes.len());
     parts.add_while_up(&switches.scheduler, "scheduler", move |life| {
         always_ok(embedded_scheduler::run(dyn_api.clone(), life))
     });
     let control_plane = nodes.control_plane_faults(switches);
     let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, control_plane, shutdown.clone());
     parts.add("admin socket", always_ok(admin));
-    parts.add("nodes", nodes.run(shutdown));
-    Ok(Cluster { info, tasks: parts.tasks })
+    parts.add("nodes", nodes.run(shutdown.clone()));
+    let mut cluster = Cluster { info, tasks: parts.tasks };
+    tokio::select! {
+        () = ready => {}
+        ended = cluster.run_until(shutdown) => ended?,
+    }
+    Ok(cluster)
 }
 
 impl Cluster {
@@ -136,7 +143,7 @@ impl Cluster {
     }
 
     /// Runs until `shutdown`, or until a part fails.
-    pub async fn run_until(mut self, shutdown: CancellationToken) -> Result<()> {
+    pub async fn run_until(&mut self, shutdown: CancellationToken) -> Result<()> {
         loop {
             let ended = tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),

@@ -13,11 +13,11 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{Report, SUBCOMMAND};
 use crate::state::{ClusterInfo, last_words};
-use crate::{rootless, user_namespace};
+use crate::{cgroups, rootless};
 
 const LOG_TAIL_LINES: usize = 12;
 
-/// Starts a cluster and waits until its API answers.
+/// Starts a cluster and waits until its API answers and its nodes accept pods.
 ///
 /// The program must call [`crate::dispatch`] first thing in `main`: the server is the same program again. `deadline`
 /// counts from now; a cluster that is not ready by then is ended.
@@ -120,7 +120,7 @@ async fn finish(mut reports: Lines<BufReader<ChildStdout>>, mut supervisor: Chil
     let ended = async {
         let result = last_error(&mut reports).await;
         supervisor.wait().await.doing(|| "wait for the cluster's server")?;
-        user_namespace::remove_cgroups();
+        cgroups::remove_shared();
         result
     };
     timeout(deadline, ended).await.unwrap_or(Err(Error::NotStopped { seconds: deadline.as_secs() }))

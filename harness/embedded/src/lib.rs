@@ -10,9 +10,9 @@
 //! - [`mod@launch`]: the launcher's side; [`mod@clean`]: ending other processes' clusters, removing dead ones
 //! - [`admin`]: the socket for faults of nodes, of the API server and, in [`network_faults`], of the network
 //! - [`state`]: the state directory
-//! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have
+//! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`: their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
-//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: API server outages; `listeners`: its sockets; `bootstrap`: the objects every cluster has
+//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: API server outages; `listeners`: its sockets; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
 //! - [`sweep`]: finding and removing a cluster's leftovers
 //!
 //! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
@@ -21,7 +21,7 @@ use std::process::ExitCode;
 
 pub mod admin;
 mod bootstrap;
-
+mod cgroups;
 pub mod clean;
 mod compose;
 pub mod config;
@@ -35,6 +35,7 @@ mod nodes;
 mod power;
 pub mod preflight;
 mod protocol;
+mod readiness;
 mod rootless;
 mod server;
 pub mod state;

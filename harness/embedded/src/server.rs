@@ -92,10 +92,13 @@ fn serve(host_pid: i32) -> Result<()> {
 }
 
 async fn run(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Result<()> {
-    let cluster = tokio::select! {
-        started = compose::start(config, host_pid, shutdown.clone()) => started?,
+    let mut cluster = tokio::select! {
         () = shutdown.cancelled() => return Ok(()),
+        started = compose::start(config, host_pid, shutdown.clone()) => started?,
     };
+    if shutdown.is_cancelled() {
+        return Ok(());
+    }
     let info = cluster.info().clone();
     let text = serde_json::to_string_pretty(&info).doing(|| "write the cluster's description")?;
     write_whole(&config.paths().info(), config.file_mode(), &text)?;

@@ -5,7 +5,7 @@
 //! groups then belong to the ids of the namespace. Clusters of ordinary users have theirs from [`crate::rootless`].
 
 use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
+use std::io::Write;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
@@ -16,9 +16,9 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::stat::{Mode, umask};
 use nix::unistd::{Gid, Uid, geteuid, setgroups, setresgid, setresuid};
 
-use crate::config::{CGROUP_PARENT, Config, Paths, clusters_in};
+use crate::cgroups;
+use crate::config::{Config, Paths, clusters_in};
 use crate::error::{Doing, Error, Result};
-use crate::sweep::{cgroup_mounts, own_mounts};
 
 /// The host id of a cluster's root. Pod ids are mapped from there on: the upper half of all ids, which systemd's list
 /// of ranges (<https://systemd.io/UIDS-GIDS>) leaves unassigned.
@@ -27,14 +27,6 @@ const COUNT: u32 = u32::MAX - FIRST;
 
 /// The program's name in the state directory, where the cluster can reach it.
 const PROGRAM: &str = "program";
-
-/// The control group of supervisors and their servers, beside those of the clusters' pods. Version 2 lets a process move others
-/// only within a group that it owns and is in.
-const SUPERVISORS: &str = "supervisors";
-
-/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has machines of its own. One that
-/// waits behind busy pods leaves endpoints and Service rules stale for seconds, and requests to a healthy deployment fail.
-const SUPERVISORS_WEIGHT: usize = 8;
 
 /// Whether a cluster should have a user namespace: the host's root starts it, without host access.
 ///
@@ -54,8 +46,7 @@ pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     // Regardless of root's umask, the cluster must be able to access the files created here.
     umask(Mode::from_bits_truncate(0o022));
     give_directories(config, paths)?;
-    // A cluster that ends at this moment removes the groups that all share, while they are empty.
-    give_cgroups(paths).or_else(|_| give_cgroups(paths))?;
+    cgroups::delegate(paths, FIRST)?;
     let own = std::env::current_exe().doing(|| "find this program")?;
     let program = show_files(&own, &config.state_dir)?;
     let map = format!("0 {FIRST} {COUNT}\n");
@@ -77,85 +68,6 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
         chown(directory, Some(FIRST), Some(FIRST)).doing(|| format!("give {} to the cluster", directory.display()))?;
     }
     Ok(())
-}
-
-/// Makes the control group of all clusters the namespace's own, with the controllers that limits need.
-fn give_cgroups(paths: &Paths) -> Result<()> {
-    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
-    for mount in cgroup_mounts(&own_mounts()) {
-        let (all, cluster) = (mount.join(CGROUP_PARENT), mount.join(paths.cgroup()));
-        match fs::create_dir_all(&cluster) {
-            Ok(()) => {}
-            // Then there are no limits, as on any machine that forbids this.
-            Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
-                continue;
-            }
-            Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
-        }
-        let own = all.join(SUPERVISORS);
-        if mount.join("cgroup.controllers").exists() {
-            // This fails for controllers that cgroup v1 holds or that are already enabled.
-            for controller in ["+cpu", "+memory", "+pids"] {
-                let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
-            }
-            join(&own)?;
-            // The groups below have `cpu.weight` only from now on.
-            let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
-        } else if mount.join("cpu.shares").exists() {
-            // Version 1 needs the group only for its weight, so the cluster also runs without.
-            let _ = join(&own);
-        }
-        set_cpu_weight(&own, SUPERVISORS_WEIGHT);
-        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as all pods together.
-        set_cpu_weight(&all, cpus);
-        for group in [&all, &cluster] {
-            give_cgroup(group).doing(|| format!("give {} to the cluster", group.display()))?;
-        }
-    }
-    Ok(())
-}
-
-/// Moves this process into a control group, which is created if necessary.
-fn join(group: &Path) -> Result<()> {
-    fs::create_dir_all(group).doing(|| format!("create {}", group.display()))?;
-    fs::write(group.join("cgroup.procs"), "0").doing(|| format!("join {}", group.display()))
-}
-
-/// Gives a control group `times` the default weight.
-fn set_cpu_weight(group: &Path, times: usize) {
-    for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
-        // A hierarchy has at most one of the two, and pods run without either.
-        let _ = fs::write(group.join(file), (default * times).min(maximum).to_string());
-    }
-}
-
-/// Delegates a control group as cgroups(7) has it: the files for its own limits stay with root.
-fn give_cgroup(group: &Path) -> std::io::Result<()> {
-    for file in ["", "cgroup.procs", "cgroup.threads", "cgroup.subtree_control", "tasks"] {
-        match chown(group.join(file), Some(FIRST), Some(FIRST)) {
-            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
-    }
-    // In cgroup v1 a new cpuset has no CPUs or memory nodes, and accepts no process until it has some.
-    for file in ["cpuset.cpus", "cpuset.mems"] {
-        let (own, above) = (group.join(file), group.join("..").join(file));
-        if fs::read_to_string(&own).is_ok_and(|value| value.trim().is_empty())
-            && !group.join("cgroup.controllers").exists()
-        {
-            fs::write(own, fs::read(above)?)?;
-        }
-    }
-    Ok(())
-}
-
-/// Removes what [`give_cgroups`] made, once no cluster is left.
-pub(crate) fn remove_cgroups() {
-    for group in cgroup_mounts(&own_mounts()).into_iter().map(|mount| mount.join(CGROUP_PARENT)) {
-        // Groups in use cannot be removed.
-        let _ = fs::remove_dir(group.join(SUPERVISORS));
-        let _ = fs::remove_dir(group);
-    }
 }
 
 /// Makes mounts for this process and its children only, by which they reach the state directory and, in it, this program:

@@ -133,7 +133,6 @@ impl Cluster {
         let config = Config { state_dir: state.path().to_owned(), ..Config::new("golden", NODES) };
         let handle = launch(config, DEADLINE).await?;
         let client = Arc::new(Client::from_kubeconfig(handle.kubeconfig())?);
-        replay::nodes_ready(&client, NODES, DEADLINE).await?;
         Ok(Self { handle, client, _state: state })
     }
 }

@@ -38,6 +38,7 @@ fn main() {
 fn trials() -> Vec<Trial> {
     vec![
         trial("stopping_leaves_nothing", stopping_leaves_nothing),
+        trial("nodes_accept_pods_when_the_launch_returns", nodes_accept_pods_when_the_launch_returns),
         trial("the_api_and_dns_answer_inside_the_cluster", the_api_and_dns_answer_inside_the_cluster),
         trial("a_privileged_pod_reaches_nothing_of_the_machine", a_privileged_pod_reaches_nothing_of_the_machine),
         trial("scripts_for_busybox_run", scripts_for_busybox_run),
@@ -101,6 +102,16 @@ async fn stopping_leaves_nothing() -> Outcome {
     Host::look(&sandbox).same_network_as(&before)?;
     cluster.stop(DEADLINE).await?;
     Host::look(&sandbox).same_as(&before)
+}
+
+async fn nodes_accept_pods_when_the_launch_returns() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let cluster = launch(Config { nodes: Config::new("a", 9).nodes, ..sandbox.config("a") }, DEADLINE).await?;
+    let list = support::client::Client::new(cluster.kubeconfig()).await?.get("/api/v1/nodes").await?;
+    cluster.stop(DEADLINE).await?;
+    let nodes = list["items"].as_array().into_iter().flatten();
+    let untainted = nodes.filter(|node| node["spec"]["taints"].as_array().is_none_or(Vec::is_empty)).count();
+    if untainted == 9 { Ok(()) } else { Err(format!("{untainted} of 9 nodes accept pods").into()) }
 }
 
 async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {

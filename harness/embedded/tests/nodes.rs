@@ -61,8 +61,6 @@ fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(TestContext
                 root: root_of(&sandbox, &cluster),
                 admin: admin::Client::new(cluster.admin_socket()),
             };
-            // Pods that only prefer it would go to a node that is ready sooner.
-            ctx.node_is("True", &[]).await?;
             let outcome = test(ctx).await;
             cluster.stop(DEADLINE).await?;
             outcome
@@ -277,9 +275,10 @@ async fn pods_are_started_anew(ctx: TestContext) -> Outcome {
     ctx.until("a run to be noted", PODS, |_| (ctx.lines(&before, "disk/runs") == 1).then_some(())).await?;
 
     ctx.admin.stop_node("node-1").await?;
-    // Before the node's controller notices.
+    // The node controller may have changed the conditions by now.
     let now = ctx.pod("the pod's object", "noting", |_| true).await?;
-    check(now["status"] == before["status"], "the pod's status changed although its node is off")?;
+    let of_kubelet = |pod: &Value| [&pod["status"]["phase"], &pod["status"]["containerStatuses"]].map(Value::clone);
+    check(of_kubelet(&now) == of_kubelet(&before), "the pod's status changed although its node is off")?;
     let beats = ctx.lines(&before, "disk/beats");
     check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a dead pod responds")?;
     check(ctx.lines(&before, "disk/beats") == beats, "a dead container goes on")?;

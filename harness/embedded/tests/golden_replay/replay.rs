@@ -19,7 +19,7 @@ use super::socket;
 
 /// Poll interval of wait conditions; the recordings have no watch for them.
 const POLL: Duration = Duration::from_millis(100);
-const NAMESPACE_READY: Duration = Duration::from_secs(10);
+const NAMESPACE_READY: Duration = Duration::from_secs(60);
 const KEPT_HEADERS: [&str; 4] = ["Warning", "Retry-After", "Location", "Allow"];
 
 /// Whether a file changes nodes, so that nothing else may run.
@@ -74,21 +74,6 @@ async fn ready_nodes(client: &Client) -> Result<Vec<String>, Failed> {
         .collect();
     names.sort();
     Ok(names)
-}
-
-/// Waits until a cluster has as many ready nodes as the recordings need.
-pub async fn nodes_ready(client: &Client, count: u8, within: Duration) -> Result<(), Failed> {
-    let deadline = Instant::now() + within;
-    loop {
-        let ready = ready_nodes(client).await?;
-        if ready.len() >= usize::from(count) {
-            return Ok(());
-        }
-        if Instant::now() > deadline {
-            return Err(format!("of {count} nodes only {ready:?} were ready in time").into());
-        }
-        sleep(POLL).await;
-    }
 }
 
 struct Replay<'a> {

@@ -1,0 +1,109 @@
+//! The control groups of clusters that have a user namespace: their owner and their CPU weights.
+//!
+//! The container runtime creates the groups of pods below them, and [`crate::sweep`] removes those of one cluster.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::chown;
+use std::path::Path;
+
+use crate::config::{CGROUP_PARENT, Paths};
+use crate::error::{Doing, Result};
+use crate::sweep::{cgroup_mounts, own_mounts};
+
+/// The control group of supervisors and their servers, beside those of the clusters' pods. Version 2 lets a process move others
+/// only within a group that it owns and is in.
+const SUPERVISORS: &str = "supervisors";
+
+/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has machines of its own. One that
+/// waits behind busy pods leaves endpoints and Service rules stale for seconds, and requests to a healthy deployment fail.
+const SUPERVISORS_WEIGHT: usize = 8;
+
+/// Delegates the control groups of all clusters and of this one to the user and group `owner`, with the controllers that limits
+/// need, and moves this process into [`SUPERVISORS`].
+pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
+    repeated(|| delegate_in_each_hierarchy(paths, owner))
+}
+
+/// Repeats a step that failed: a cluster that ends at the same moment removes the shared groups while they are empty.
+fn repeated(step: impl Fn() -> Result<()>) -> Result<()> {
+    step().or_else(|_| step()).or_else(|_| step())
+}
+
+fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
+    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
+    for mount in cgroup_mounts(&own_mounts()) {
+        let (all, cluster) = (mount.join(CGROUP_PARENT), mount.join(paths.cgroup()));
+        match fs::create_dir_all(&cluster) {
+            Ok(()) => {}
+            // Then there are no limits, as on any machine that forbids this.
+            Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
+                continue;
+            }
+            Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
+        }
+        let own = all.join(SUPERVISORS);
+        if mount.join("cgroup.controllers").exists() {
+            // This fails for controllers that cgroup v1 holds or that are already enabled.
+            for controller in ["+cpu", "+memory", "+pids"] {
+                let _ = fs::write(mount.join("cgroup.subtree_control"), controller);
+            }
+            join(&own)?;
+            // The groups below have `cpu.weight` only from now on.
+            let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
+        } else if mount.join("cpu.shares").exists() {
+            // Version 1 needs the group only for its weight, so the cluster also runs without.
+            let _ = repeated(|| join(&own));
+        }
+        set_cpu_weight(&own, SUPERVISORS_WEIGHT);
+        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as all pods together.
+        set_cpu_weight(&all, cpus);
+        for group in [&all, &cluster] {
+            give(group, owner).doing(|| format!("give {} to the cluster", group.display()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Moves this process into a control group, which is created if necessary.
+fn join(group: &Path) -> Result<()> {
+    fs::create_dir_all(group).doing(|| format!("create {}", group.display()))?;
+    fs::write(group.join("cgroup.procs"), "0").doing(|| format!("join {}", group.display()))
+}
+
+/// Gives a control group `times` the default weight.
+fn set_cpu_weight(group: &Path, times: usize) {
+    for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
+        // A hierarchy has at most one of the two, and pods run without either.
+        let _ = fs::write(group.join(file), (default * times).min(maximum).to_string());
+    }
+}
+
+/// Delegates a control group as cgroups(7) has it: the files for its own limits stay with root.
+fn give(group: &Path, owner: u32) -> std::io::Result<()> {
+    for file in ["", "cgroup.procs", "cgroup.threads", "cgroup.subtree_control", "tasks"] {
+        match chown(group.join(file), Some(owner), Some(owner)) {
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
+    }
+    // In cgroup v1 a new cpuset has no CPUs or memory nodes, and accepts no process until it has some.
+    for file in ["cpuset.cpus", "cpuset.mems"] {
+        let (own, above) = (group.join(file), group.join("..").join(file));
+        if fs::read_to_string(&own).is_ok_and(|value| value.trim().is_empty())
+            && !group.join("cgroup.controllers").exists()
+        {
+            fs::write(own, fs::read(above)?)?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes what [`delegate`] created for all clusters, once no cluster is left.
+pub(crate) fn remove_shared() {
+    for group in cgroup_mounts(&own_mounts()).into_iter().map(|mount| mount.join(CGROUP_PARENT)) {
+        // Groups in use cannot be removed.
+        let _ = fs::remove_dir(group.join(SUPERVISORS));
+        let _ = fs::remove_dir(group);
+    }
+}
