@@ -120,7 +120,9 @@ pub fn list(state_dir: &Path) -> Result<Vec<ClusterState>> {
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     let mut ids: Vec<String> = names.filter(|name| check_id(name).is_ok()).collect();
     ids.sort_unstable();
-    let locks = fs::read_to_string("/proc/locks").doing(|| "read /proc/locks")?;
+    // The file is read in pieces, and a line is skipped if an earlier lock is released between two of them.
+    let read = || fs::read_to_string("/proc/locks").doing(|| "read /proc/locks");
+    let locks = read()? + &read()?;
     Ok(ids.into_iter().map(|id| state_of(state_dir, id, &locks)).collect())
 }
 
