@@ -25,8 +25,8 @@ pub fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     workload.await_ok(50, Duration::from_secs(30));
 
     cluster.kill(1);
-    // Until the first request has had no answer, one that was under way may still have been acknowledged.
-    let first = unanswered(&workload, 1);
+    // Requests that were under way may still be acknowledged, also after the killed member's have failed.
+    let first = unanswered(&workload, 5);
     assert_eq!(unanswered(&workload, 5)["ok"], first["ok"]);
 
     cluster.restart(0);

@@ -8,7 +8,7 @@ use gauntlet_core::checkers::writes::{Needs, check};
 use gauntlet_core::checkers::{Anomaly, Conclusion};
 use serde_json::json;
 use test_servers::redis::{Cluster, Single};
-use test_servers::require;
+use test_servers::{await_that, require};
 
 const NEEDS: Needs = Needs { plain: 100, waited: 100 };
 
@@ -47,7 +47,7 @@ pub fn thawed_primary_loses_no_confirmed_write() {
     // Every shard accepts writes, so the frozen primary's replica took over.
     workload.await_ok(100, Duration::from_secs(30));
     cluster.nodes[victim].process.thaw();
-    test_servers::await_that("the old primary follows the new one", Duration::from_secs(20), || {
+    await_that("the old primary follows the new one", Duration::from_secs(20), || {
         let role = cluster.cli(victim, &["ROLE"]);
         if role.starts_with("slave") && role.contains("connected") { Ok(()) } else { Err(role) }
     });
@@ -61,12 +61,19 @@ pub fn thawed_primary_loses_no_confirmed_write() {
 pub fn view_reports_links_timeouts_and_writable_slots() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
-    let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
-    assert_eq!(view["writable_slots"], 16_384, "{view:#}");
-    let nodes = view["nodes"].as_array().unwrap();
-    assert!(nodes.iter().all(|node| node["cluster_state"] == "ok" && node["node_timeout_ms"] == 1000), "{view:#}");
-    let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
-    assert_eq!((nodes.len(), up), (6, 3));
+    // Otherwise a replica may take over before the last view is read.
+    for node in 0..6 {
+        assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
+    }
+    // On a busy machine, nodes suspect each other for a moment.
+    let view = await_that("all nodes are healthy", Duration::from_secs(20), || {
+        let view = AGENT.json(&["redis-cluster-view"], &cluster.env());
+        let nodes = view["nodes"].as_array().unwrap();
+        let up = nodes.iter().filter(|node| node["role"] == "slave" && node["master_link_status"] == "up").count();
+        let is_healthy = nodes.iter().all(|node| node["cluster_state"] == "ok") && (nodes.len(), up) == (6, 3);
+        if is_healthy && view["writable_slots"] == 16_384 { Ok(view) } else { Err(format!("{view:#}")) }
+    });
+    assert!(view["nodes"].as_array().unwrap().iter().all(|node| node["node_timeout_ms"] == 1000), "{view:#}");
 
     let replica = (0..6).find(|node| !cluster.is_primary(*node)).unwrap();
     let primary = (0..6).find(|node| cluster.is_primary(*node)).unwrap();

@@ -19,7 +19,9 @@ pub fn plain_stores_respond_while_running() {
         {"name": "redis", "url": format!("redis://127.0.0.1:{}", redis.port)},
         {"name": "nats", "url": nats_url.replace("localhost", "127.0.0.1")},
     ]);
-    let workload = AGENT.workload("services", &[], json!({"services": services}));
+    // Every request to NATS must succeed, also on a busy machine.
+    let settings = json!({"services": services, "pause_ms": 20, "op_timeout_ms": 10_000});
+    let workload = AGENT.workload("services", &[], settings);
     workload.await_ok(50, SOON);
     // An authentication error counts as a response.
     redis.cli(&["CONFIG", "SET", "requirepass", "secret"]);

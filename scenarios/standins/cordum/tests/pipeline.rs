@@ -118,7 +118,7 @@ fn base_overlay_works_and_a_job_deleted_from_redis_is_found_lost() {
 
     let key = || {
         let keys = redis.cli(&["KEYS", "job:*"]);
-        keys.lines().find(|key| !key.ends_with(":log") && key.contains('-')).map(str::to_owned)
+        keys.lines().find(|key| key.ends_with('}') && key.contains('-')).map(str::to_owned)
     };
     let victim = key().expect("jobs were done, so there are keys");
     assert_eq!(redis.cli(&["DEL", &victim]).trim(), "1");
@@ -160,6 +160,9 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
         assert!(test_servers::http_get(port, "/health").unwrap().starts_with("HTTP/1.0 200"), "port {port}");
     }
     for port in [cordum.ports["gateway GRPC_ADDR"], cordum.ports["kernel GRPC_ADDR"], context] {
+        await_that("the gRPC port is open", Duration::from_secs(20), || {
+            std::net::TcpStream::connect(("127.0.0.1", port)).map_err(|error| error.to_string())
+        });
         assert!(test_servers::grpc_serving(port), "gRPC on port {port}");
     }
     for process in cordum.schedulers.iter_mut().chain(&mut cordum.others) {
@@ -180,7 +183,7 @@ async fn job_through(port: u16) -> Result<String, reqwest::Error> {
     let accepted = client.post(&url).json(&json!({"topic": "job.default"})).send().await?.error_for_status()?;
     let accepted: serde_json::Value = accepted.json().await?;
     let url = format!("{url}/{}", accepted["id"].as_str().unwrap_or_default());
-    let until = std::time::Instant::now() + Duration::from_secs(10);
+    let until = std::time::Instant::now() + Duration::from_secs(30);
     loop {
         let job: serde_json::Value = client.get(&url).send().await?.json().await?;
         let state = job["state"].as_str().unwrap_or_default();

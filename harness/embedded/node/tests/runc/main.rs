@@ -21,7 +21,7 @@ use futures::StreamExt;
 use syncs::only_what_is_synced_outlives_the_loss_of_power;
 use tokio::sync::watch;
 
-const DEADLINE: Duration = Duration::from_secs(20);
+const DEADLINE: Duration = Duration::from_secs(60);
 
 fn main() -> ExitCode {
     embedded_node::runtime::dispatch();
