@@ -452,6 +452,11 @@ pub enum Finding {
         runnable: u32,
         processors: u32,
     },
+    /// A limit was exceeded while an update of the cluster's Service rules was overdue by this time.
+    LateServiceRules {
+        seen: Box<Finding>,
+        us: u64,
+    },
     /// Shows that the control was clean, where there is no client history.
     Observed {
         observed: Box<Observed>,

@@ -4,8 +4,10 @@
 //! `{"ok":…}` with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other.
 //! [`Client`] speaks it.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
@@ -69,6 +71,8 @@ pub enum Request {
     NetworkRules,
     /// The delays that affected a pod; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
+    /// When the rules of Services were overdue; the reply is a list of time ranges.
+    LateServiceRules,
     /// Makes DNS forget its cached answers.
     FlushDnsCache,
     /// Tries a connection from inside a pod; the reply is a [`DialResult`].
@@ -174,6 +178,10 @@ impl Client {
 
     pub async fn met_delays(&self, namespace: &str, pod: &str) -> Result<Vec<Delay>> {
         self.ask(&Request::MetDelays { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+    }
+
+    pub async fn late_service_rules(&self) -> Result<Vec<Range<SystemTime>>> {
+        self.ask(&Request::LateServiceRules).await
     }
 
     pub async fn flush_dns_cache(&self) -> Result<()> {
@@ -321,6 +329,7 @@ impl Server {
             Request::NetworkCounters { id } => self.network.counters(&id).await.and_then(value),
             Request::NetworkRules => self.network.rules().await.and_then(value),
             Request::MetDelays { namespace, pod } => value(self.network.met_delays(&namespace, &pod)),
+            Request::LateServiceRules => value(self.network.late_service_rules()),
             Request::FlushDnsCache => {
                 self.network.flush_dns_cache();
                 Ok(Value::Null)
@@ -369,6 +378,10 @@ mod tests {
 
         fn met_delays(&self, _: &str, pod: &str) -> Vec<Delay> {
             vec![Delay { kind: DelayKind::DnsCache, of: pod.to_owned(), ms: 7 }]
+        }
+
+        fn late_service_rules(&self) -> Vec<Range<SystemTime>> {
+            vec![SystemTime::UNIX_EPOCH..SystemTime::UNIX_EPOCH]
         }
 
         fn flush_dns_cache(&self) {}
@@ -486,6 +499,7 @@ mod tests {
         assert_eq!(client.network_rules().await.unwrap(), "table ip policies");
         let met = Delay { kind: DelayKind::DnsCache, of: "web".into(), ms: 7 };
         assert_eq!(client.met_delays("ns", "web").await.unwrap(), [met]);
+        assert_eq!(client.late_service_rules().await.unwrap().len(), 1);
         client.flush_dns_cache().await.unwrap();
         let dial = Dial { namespace: "ns".into(), pod: "a".into(), to: "10.244.1.2:80".parse().unwrap(), within_ms: 9 };
         assert_eq!(client.dial(dial).await.unwrap(), DialResult::Refused);

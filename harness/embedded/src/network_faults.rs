@@ -2,8 +2,9 @@
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
@@ -53,6 +54,9 @@ pub trait NetworkFaults: Send + Sync {
     /// The delays that affected a pod.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
 
+    /// When the rules of Services were overdue.
+    fn late_service_rules(&self) -> Vec<Range<SystemTime>>;
+
     /// Makes DNS forget its cached answers.
     fn flush_dns_cache(&self);
 }
@@ -83,6 +87,10 @@ impl NetworkFaults for PodNetwork {
 
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         self.network.met_delays().of(namespace, pod)
+    }
+
+    fn late_service_rules(&self) -> Vec<Range<SystemTime>> {
+        self.network.late_updates().all()
     }
 
     fn flush_dns_cache(&self) {

@@ -3,7 +3,7 @@
 use crate::bus::Emitter;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::noticed::{PodAddresses, ReadyPods, ServingPods, Warnings};
-use crate::overload::Processors;
+use crate::overload::{LateRules, Processors};
 use crate::release::Release;
 use gauntlet_chaos::disturbance::Disturbance;
 use gauntlet_chaos::fault::FaultContext;
@@ -57,6 +57,7 @@ pub struct ScenarioContext {
     pub(crate) warnings: Arc<Mutex<Warnings>>,
     /// CPU pressure readings, if the cluster runs on this machine.
     pub(crate) processors: Arc<Processors>,
+    pub(crate) late_rules: Arc<LateRules>,
     /// The number of serving pods of each endpoint over time.
     pub(crate) serving_pods: Arc<Mutex<ServingPods>>,
     pub(crate) pod_addresses: Arc<Mutex<PodAddresses>>,

@@ -25,7 +25,7 @@ impl ScenarioContext {
 
     /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict, and disabled
     /// expectations are omitted. A stand-in's responses on an undeclared port are not judged, and a limit narrowly
-    /// exceeded on an overloaded machine is unknown.
+    /// exceeded on an overloaded machine, or while Service rules were late, is unknown.
     pub fn record(&self, result: CheckResult) {
         if self.disabled.contains(&result.check.promise) {
             self.observe(|observations| observations.disabled.insert(result.check.promise));
@@ -37,6 +37,7 @@ impl ScenarioContext {
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
         let result = self.processors.unless_overloaded(accepted::counted(&self.accepted, result));
+        let result = self.late_rules.unless_late(result);
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_broken() {
             self.diagnostics.suspect();

@@ -4,7 +4,7 @@ use crate::context::{EventProgress, ScenarioContext};
 use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::folder::Folder;
-use crate::overload::Processors;
+use crate::overload::{LateRules, Processors};
 use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
@@ -339,6 +339,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         ready_pods: Arc::default(),
         warnings: Arc::default(),
         processors: Arc::new(Processors::of(deployed.cluster.as_ref())),
+        late_rules: Arc::new(LateRules::of(deployed.cluster.clone())),
         serving_pods: Arc::default(),
         pod_addresses: Arc::default(),
         is_disturbed: Arc::default(),

@@ -6,6 +6,8 @@ use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
 use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{Delay, DelayKind};
 use gauntlet_core::{Capability, Error};
 use gauntlet_embedded::admin::{Client, ContainerId};
@@ -14,7 +16,7 @@ use gauntlet_embedded::{ClusterInfo, Handle, Load};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::Mutex;
 
 /// Timeout for admin requests. They act on local processes, so they complete quickly or not at all.
@@ -194,6 +196,14 @@ impl Cluster for Running {
         // Delays only explain a failure, so it is still reported if they cannot be read.
         let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
         met.into_iter().map(delay).collect()
+    }
+
+    async fn late_service_rules(&self) -> Vec<TimeWindow> {
+        let doing = "cannot read when Service rules were late".to_owned();
+        // They only excuse a failure, so it is still reported if they cannot be read.
+        let late = with_timeout(doing, self.admin().late_service_rules()).await.unwrap_or_default();
+        let us = |time: SystemTime| micros(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
+        late.into_iter().map(|update| TimeWindow { from_us: us(update.start), to_us: us(update.end) }).collect()
     }
 
     async fn flush_dns_cache(&self) -> Result<(), Error> {

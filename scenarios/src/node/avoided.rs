@@ -80,7 +80,8 @@ impl AfterNotice {
             let check = check.about(Subject::client(&endpoint.name));
             let finding =
                 Finding::FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false };
-            let amid_us = attempts.get(attempts.len() / 2).map_or(0, |attempt| attempt.invoked.wall_us);
+            let median_failure = attempts.iter().filter(|it| !it.is_ok()).nth(failed as usize / 2);
+            let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
             ctx.record(match checks::why_late(attempts, endpoint).filter(|_| is_too_much) {
                 Some(slowness) => check.unknown(slowness),
                 None if is_too_much => check.broken(finding).at(amid_us / 1000),

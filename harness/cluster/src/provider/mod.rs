@@ -19,6 +19,7 @@ use crate::progress::Progress;
 use crate::traffic::OutsideHost;
 use async_trait::async_trait;
 use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
+use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::finding::Delay;
 use gauntlet_core::remark::Remark;
@@ -182,6 +183,11 @@ pub trait Cluster: Send + Sync {
 
     /// The delays that affected a pod, of those that `--ideal` switches off.
     async fn met_delays(&self, _namespace: &str, _pod: &str) -> Vec<Delay> {
+        vec![]
+    }
+
+    /// When the rules of Services followed a change later than the cluster's own delays allow, as far as it can tell.
+    async fn late_service_rules(&self) -> Vec<TimeWindow> {
         vec![]
     }
 

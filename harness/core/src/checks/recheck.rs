@@ -69,8 +69,10 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an accepted failure
 /// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
-    let was_overloaded =
-        |old: &&CheckResult| matches!(&old.finding, Finding::Overloaded { seen, .. } if is_same(seen, &new.finding));
+    let was_overloaded = |old: &&CheckResult| match &old.finding {
+        Finding::Overloaded { seen, .. } | Finding::LateServiceRules { seen, .. } => is_same(seen, &new.finding),
+        _ => false,
+    };
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }
@@ -256,11 +258,14 @@ mod tests {
     #[test]
     fn limit_exceeded_on_overloaded_machine_stays_unknown() {
         let new = result("limit", Outcome::Broken);
-        let finding = Finding::Overloaded { seen: Box::new(new.finding.clone()), runnable: 20, processors: 2 };
-        let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
-        assert_eq!(counted_as(Some(&old), &new), old);
-        let other = CheckResult { finding: Finding::NoBackup, ..new };
-        assert_eq!(counted_as(Some(&old), &other), other);
+        let seen = || Box::new(new.finding.clone());
+        let overloaded = Finding::Overloaded { seen: seen(), runnable: 20, processors: 2 };
+        for finding in [overloaded, Finding::LateServiceRules { seen: seen(), us: 4_000_000 }] {
+            let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
+            assert_eq!(counted_as(Some(&old), &new), old);
+            let other = CheckResult { finding: Finding::NoBackup, ..new.clone() };
+            assert_eq!(counted_as(Some(&old), &other), other);
+        }
     }
 
     #[test]

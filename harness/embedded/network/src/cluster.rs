@@ -30,6 +30,7 @@ use crate::netlink::{LOOPBACK, RouteSocket, VethEnd};
 use crate::netns::NetNs;
 use crate::policies::rules::Rules;
 use crate::policies::{self, Coverage};
+use crate::services::late::LateUpdates;
 use crate::{dns, nft, outside, services};
 
 /// The name of the file that the cluster's namespace is mounted on.
@@ -82,6 +83,7 @@ struct Shared {
     coverage: Coverage,
     faults: Faults,
     met: MetDelays,
+    late_updates: LateUpdates,
     dns_cache: dns::Cache,
 }
 
@@ -110,6 +112,7 @@ impl ClusterNetwork {
                 coverage: Coverage::default(),
                 faults: Faults::default(),
                 met: MetDelays::default(),
+                late_updates: LateUpdates::default(),
                 dns_cache: dns::Cache::default(),
             }),
         };
@@ -238,6 +241,11 @@ impl ClusterNetwork {
         self.shared.dns_cache.flush();
     }
 
+    /// The updates of Service rules that were late.
+    pub fn late_updates(&self) -> &LateUpdates {
+        &self.shared.late_updates
+    }
+
     pub(crate) fn coverage(&self) -> &Coverage {
         &self.shared.coverage
     }
@@ -267,7 +275,8 @@ impl ClusterNetwork {
             dns::Answers::new(api.clone(), self.shared.dns_cache.clone(), delays.dns_cache, self.met_delays().clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
-        let services = services::run(api.clone(), self.namespace().clone(), delays, shutdown.clone());
+        let services =
+            services::run(api.clone(), self.namespace().clone(), delays, self.late_updates().clone(), shutdown.clone());
         let policies = policies::run(api, self.clone(), delays, shutdown);
         let (served, (), (), ()) = tokio::join!(dns, outside, services, policies);
         served

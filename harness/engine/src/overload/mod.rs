@@ -1,13 +1,17 @@
 //! Detects CPU overload of the machine that hosts the cluster. Under overload, a failure that consists only of probe
 //! timeouts says nothing about the deployment.
 //!
+//! - [`late_rules`]: whether late Service rules explain failed requests
 //! - [`limits`]: whether overload explains an exceeded limit
 //! - [`pressure`]: CPU pressure, and whether it explains a probe timeout
 //! - [`timeouts`]: whether pods were only late, or something else is wrong with them
 
+mod late_rules;
 mod limits;
 mod pressure;
 mod timeouts;
+
+pub(crate) use late_rules::LateRules;
 
 use crate::bus::now_us;
 use crate::context::ScenarioContext;

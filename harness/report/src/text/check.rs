@@ -4,7 +4,7 @@ use super::anomaly::{self, examples, shortfalls};
 use super::ingress::{self, ingress_mistake, ingress_mistakes};
 use super::jobs;
 use super::mistake::{by_object, limited_use, mistake, silent_routes};
-use super::not_observed::{not_observed, overloaded};
+use super::not_observed::{late_service_rules, not_observed, overloaded};
 use super::words::{count, is, list, milliseconds, number, plural, seconds, seconds_beside};
 use super::{backup, matrix, property, startup};
 use gauntlet_core::checkers::Anomalies;
@@ -401,6 +401,7 @@ pub fn finding(finding: &Finding) -> String {
         Finding::JobsNotDone { of, states, late, limit_us } => jobs::not_done(*of, states, *late, *limit_us),
         Finding::NotObserved { reason } => not_observed(reason),
         Finding::Overloaded { seen, runnable, processors } => overloaded(&self::finding(seen), *runnable, *processors),
+        Finding::LateServiceRules { seen, us } => late_service_rules(&self::finding(seen), *us),
         Finding::NamesNotCovered { certificates } => names_not_covered(certificates),
         Finding::NoLongerReady { pods } => format!("{} no longer ready", list(pods)),
         Finding::LivenessFails { messages } => {

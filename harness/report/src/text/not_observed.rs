@@ -170,6 +170,11 @@ pub fn overloaded(seen: &str, runnable: u32, processors: u32) -> String {
     )
 }
 
+/// Explains that the finding `seen` is inconclusive because the cluster routed by old endpoints for `us` microseconds.
+pub fn late_service_rules(seen: &str, us: u64) -> String {
+    format!("the machine was too slow for a verdict, and updated Service rules {} late: {seen}; {RELIEF}", seconds(us))
+}
+
 /// Advice for an overloaded machine.
 const RELIEF: &str = "reduce its load, e.g. with a lower --parallel, or give it more processors";
 

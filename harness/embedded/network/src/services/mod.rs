@@ -2,16 +2,18 @@
 //!
 //! - [`frontends`]: the backends of each Service port (pure)
 //! - [`nft`]: the table for that (pure)
+//! - [`late`]: updates that took too long
 //!
 //! Only new connections pass these rules: an established one keeps its endpoint, as with kube-proxy. UDP flows that
 //! repeat within conntrack's timeout (30 s, 120 s once answered) from one port to a Service keep their endpoint too,
 //! even when that endpoint is gone; clients like DNS resolvers use a new port per query and do not notice.
 
 pub mod frontends;
+pub mod late;
 pub mod nft;
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use embedded_apimachinery::informer::Informer;
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, SERVICES};
@@ -23,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cluster::Delays;
 use crate::netns::NetNs;
 use crate::nft::LoadedTable;
+use late::LateUpdates;
 
 /// Names the table in errors.
 pub(crate) const WHAT: &str = "load the rules of Services with `nft`";
@@ -35,10 +38,12 @@ const RETRY: Duration = Duration::from_secs(1);
 
 /// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They follow a change
 /// after a latency, and change at most once in `min_sync_period`, as kube-proxy calls it.
-pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, shutdown: CancellationToken) {
+pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
     let mut informer = Informer::new(api, vec![SERVICES, ENDPOINT_SLICES]);
     let (mut view, mut table) = (View::default(), LoadedTable::new(WHAT));
     let shortest = GATHER.max(delays.sync_latency / 4);
+    // When the oldest change was seen that the rules do not follow yet.
+    let mut pending_since = None;
     for update in 0_u64.. {
         informer.drain(&mut view);
         let [services, slices] =
@@ -47,9 +52,12 @@ pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, shutdown: 
         if let Err(error) = table.load(&namespace, nft::table(&frontends::compile(&services, &slices))).await {
             tracing::error!(%error, "services are not up to date");
             retry = RETRY;
+        } else if let Some(since) = pending_since.take() {
+            late.note(since..SystemTime::now(), delays);
         }
         let changed = async {
             informer.wait(&mut view, &mut Vec::new()).await;
+            pending_since.get_or_insert_with(SystemTime::now);
             let latency = delays.draw.mostly_short(&format!("Service rules {update}"), shortest, delays.sync_latency);
             tokio::time::sleep_until(next.max(Instant::now() + latency)).await;
         };

@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use embedded_apimachinery::resource::SERVICES;
 use embedded_apimachinery::{Actor, Api, ApiExt, Store};
@@ -121,6 +121,34 @@ pub async fn services_lead_to_ready_endpoints_and_refuse_without() {
 
     cluster.set_endpoints("web", &[]);
     eventually(&cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
+    cluster.stop().await;
+}
+
+/// The runtime has one thread, so that blocking it stands for a control plane that gets no CPU.
+#[tokio::main(flavor = "current_thread")]
+pub async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
+    const HELD_UP: Duration = Duration::from_secs(2);
+    let cluster = Cluster::start_with(Delays { sync_latency: Duration::from_millis(400), ..Delays::default() }).await;
+    cluster.attach("client", node(1)).await.unwrap();
+    let (one, two) = (cluster.attach("one", node(1)).await.unwrap(), cluster.attach("two", node(2)).await.unwrap());
+    greet(&one, "one").await;
+    greet(&two, "two").await;
+    let web = SocketAddr::from((WEB, 80));
+    cluster.serve("web", WEB, &[one.address]);
+    eventually(&cluster, web, Result::is_ok).await;
+    let start = Instant::now();
+    // The change is not seen before the stall if the previous update is still being loaded.
+    for (name, pod) in [("two", &two), ("one", &one)].into_iter().cycle() {
+        cluster.set_endpoints("web", &[pod.address]);
+        tokio::task::yield_now().await;
+        std::thread::sleep(HELD_UP);
+        eventually(&cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with(name))).await;
+        let late = cluster.network.late_updates().all();
+        if late.iter().any(|update| update.end >= update.start + HELD_UP * 3 / 4) {
+            break;
+        }
+        assert!(start.elapsed() < DEADLINE * 2, "no late update was recorded");
+    }
     cluster.stop().await;
 }
 

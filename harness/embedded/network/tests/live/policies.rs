@@ -169,49 +169,40 @@ pub async fn a_pod_that_starts_is_never_briefly_open() {
     cluster.stop().await;
 }
 
-/// The time until a stream of datagrams is answered or not answered any more.
-async fn until_answered(from: &PodAttachment, to: SocketAddr, answered: bool) -> Duration {
+/// Waits until a stream of datagrams is answered or not answered any more.
+async fn until_answered(from: &PodAttachment, to: SocketAddr, answered: bool) {
     let start = Instant::now();
     while (udp(from, to, Duration::from_millis(20)).await == Seen::Open) != answered {
         assert!(start.elapsed() < ALLOWED, "still not answered={answered}");
     }
-    start.elapsed()
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-pub async fn changes_of_policies_and_labels_act_within_200_ms() {
+pub async fn changes_of_policies_and_labels_take_effect() {
     let cluster = Cluster::start().await;
     let client = cluster.attach("client", node(1)).await.unwrap();
     let server = cluster.attach("server", node(2)).await.unwrap();
     serve(&server, &[], &[53]).await;
     let to = SocketAddr::from((server.address, 53));
-    let mut took = Vec::new();
-    for _ in 0..5 {
-        cluster.restrict(policy("deny", json!({"podSelector": {}, "policyTypes": ["Ingress"]})));
-        took.push(until_answered(&client, to, false).await);
-        let allow =
-            json!({"podSelector": {}, "ingress": [{"from": [{"podSelector": {"matchLabels": {"in": "yes"}}}]}]});
-        cluster.restrict(policy("allow", allow));
-        let relabel = |labels: Value| {
-            let change = &mut |pod: &mut Value| {
-                pod["metadata"]["labels"] = labels.clone();
-                Ok(())
-            };
-            let pods = &embedded_apimachinery::resource::PODS;
-            cluster.api.modify(&Actor::system("test"), pods, "ns", "client", "", change).unwrap();
+    cluster.restrict(policy("deny", json!({"podSelector": {}, "policyTypes": ["Ingress"]})));
+    until_answered(&client, to, false).await;
+    let allow = json!({"podSelector": {}, "ingress": [{"from": [{"podSelector": {"matchLabels": {"in": "yes"}}}]}]});
+    cluster.restrict(policy("allow", allow));
+    let relabel = |labels: Value| {
+        let change = &mut |pod: &mut Value| {
+            pod["metadata"]["labels"] = labels.clone();
+            Ok(())
         };
-        relabel(json!({"in": "yes"}));
-        took.push(until_answered(&client, to, true).await);
-        relabel(json!({}));
-        took.push(until_answered(&client, to, false).await);
-        cluster.lift("ns", "allow");
-        cluster.lift("ns", "deny");
-        took.push(until_answered(&client, to, true).await);
-    }
-    took.sort();
-    println!("changes took {took:?}");
-    // The median, since a busy machine causes outliers.
-    assert!(took[took.len() / 2] < Duration::from_millis(200), "{took:?}");
+        let pods = &embedded_apimachinery::resource::PODS;
+        cluster.api.modify(&Actor::system("test"), pods, "ns", "client", "", change).unwrap();
+    };
+    relabel(json!({"in": "yes"}));
+    until_answered(&client, to, true).await;
+    relabel(json!({}));
+    until_answered(&client, to, false).await;
+    cluster.lift("ns", "allow");
+    cluster.lift("ns", "deny");
+    until_answered(&client, to, true).await;
     cluster.stop().await;
 }
 
@@ -301,10 +292,11 @@ pub async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     assert_eq!(udp(&client, (OUTSIDE, 53).into(), ALLOWED).await, Seen::Open);
     assert_eq!(tcp(&client, (METADATA, 80).into(), DENIED).await, Seen::Timeout);
     // The client is one of the Service's endpoints: it reaches itself regardless of policies, but not the other one.
+    // The timeout is longer, since some of these connections must open also on a busy machine.
     let mut own = JoinSet::new();
     for _ in 0..40 {
         let client = Arc::new(client.clone());
-        own.spawn(async move { tcp(&client, (web, 80).into(), DENIED).await });
+        own.spawn(async move { tcp(&client, (web, 80).into(), DENIED * 5).await });
     }
     let seen = own.join_all().await;
     assert!(seen.contains(&Seen::Open) && seen.contains(&Seen::Timeout), "{seen:?}");

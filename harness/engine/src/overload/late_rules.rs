@@ -1,0 +1,92 @@
+//! Requests that failed while the cluster was late in updating its Service rules, and routed them to pods that were gone.
+
+use super::EVERY;
+use gauntlet_cluster::Cluster;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::history::OperationGroup;
+use gauntlet_core::{CheckResult, Finding, Outcome};
+use std::sync::Arc;
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+
+/// Asks the cluster for its late updates until dropped.
+pub(crate) struct LateRules {
+    updates: watch::Receiver<Vec<TimeWindow>>,
+    _asking: AbortOnDropHandle<()>,
+}
+
+impl LateRules {
+    pub fn of(cluster: Arc<dyn Cluster>) -> Self {
+        let (sender, updates) = watch::channel(vec![]);
+        let ask = async move {
+            loop {
+                let late = cluster.late_service_rules().await;
+                // The list is also empty if the cluster did not answer.
+                if !late.is_empty() {
+                    sender.send_replace(late);
+                }
+                tokio::time::sleep(EVERY).await;
+            }
+        };
+        Self { updates, _asking: AbortOnDropHandle::new(tokio::spawn(ask)) }
+    }
+
+    /// Changes a broken result to unknown if a late update may be its cause.
+    pub fn unless_late(&self, result: CheckResult) -> CheckResult {
+        let Some(update) = self.updates.borrow().iter().copied().find(|update| explains(*update, &result)) else {
+            return result;
+        };
+        let finding = Finding::LateServiceRules { seen: Box::new(result.finding), us: update.to_us - update.from_us };
+        // Drop the metrics, so that other runs are not compared with them.
+        CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
+    }
+}
+
+fn explains(update: TimeWindow, result: &CheckResult) -> bool {
+    let Some(moment) = result.moment.as_ref().filter(|_| result.is_broken()) else { return false };
+    let at_us = moment.at_ms * 1000;
+    match result.finding {
+        // The moment is that of the median failed request.
+        Finding::FailedRequests { .. } => update.contains(at_us),
+        // Clients reach shards by the addresses of pods, without a Service.
+        Finding::Unavailable { group: Some(OperationGroup::Shard(_)), .. } => false,
+        // The moment is when the limit was reached.
+        Finding::Unavailable { us, limit_us, .. } => {
+            let from_us = at_us.saturating_sub(limit_us);
+            let overlap_us = update.to_us.min(from_us + us).saturating_sub(update.from_us.max(from_us));
+            us - overlap_us <= limit_us
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Check;
+
+    #[test]
+    fn a_late_update_explains_only_failures_that_coincide_with_it() {
+        let update = TimeWindow { from_us: 20_000_000, to_us: 24_000_000 };
+        let failed = || Finding::FailedRequests { failed: 12, of: 100, limit_percent: 10.0, in_short_bursts: false };
+        let away = |seconds: u64| Finding::Unavailable {
+            client: "web".into(),
+            group: None,
+            us: seconds * 1_000_000,
+            limit_us: 5_000_000,
+        };
+        for (why, finding, second, expected) in [
+            ("amid the failures", failed(), 22, true),
+            ("before the failures", failed(), 25, false),
+            ("within the limit without it", away(9), 23, true),
+            ("too long also without it", away(10), 23, false),
+            ("overlaps by too little", away(7), 28, false),
+            ("at another time", away(6), 40, false),
+            ("not about requests", Finding::NoBackup, 22, false),
+        ] {
+            let result = Check::new("s", "c", "p").broken(finding).at(second * 1000);
+            assert_eq!(explains(update, &result), expected, "{why}");
+        }
+        assert!(!explains(update, &Check::new("s", "c", "p").held(failed()).at(22_000)));
+    }
+}
