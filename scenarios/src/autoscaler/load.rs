@@ -146,11 +146,11 @@ impl Target {
     /// Records whether all pods that the autoscaler wants become ready.
     async fn await_maximum(&self, ctx: &ScenarioContext) {
         let (workload, view) = (self.workload(), ctx.view());
-        let (mut last_seen, mut starts) = (String::new(), Starts::default());
+        let (mut last_seen, mut unready) = (String::new(), UnreadyPods::default());
         let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
             None => Ok(()),
             Some(seen) => {
-                starts.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
+                unready.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
                 last_seen.clone_from(&seen);
                 Err(seen)
             }
@@ -159,7 +159,7 @@ impl Target {
         let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
         let check = self.check(ctx, names::MAXIMUM_STARTS);
         let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        ctx.record(match (ready, only_quota(&problems, starts.overdue(Instant::now()))) {
+        ctx.record(match (ready, only_quota(&problems, unready.overdue(Instant::now()))) {
             (Ok(()), _) => check.held(Finding::AsExpected),
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
             (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
@@ -171,31 +171,28 @@ impl Target {
     }
 }
 
-/// By pod name, since when a pod has been starting; `None` once it was ready.
+/// Since when each pod that is not ready has been so, by pod name.
 #[derive(Default)]
-struct Starts(BTreeMap<String, Option<Instant>>);
+struct UnreadyPods(BTreeMap<String, Instant>);
 
-impl Starts {
+impl UnreadyPods {
     fn observe<'a>(&mut self, pods: impl Iterator<Item = &'a Pod>, now: Instant) {
         let running = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none() && !ready::is_finished(pod));
-        let start = |pod: &Pod| {
-            let since = self.0.get(&pod.name_any()).copied().unwrap_or(Some(now));
-            (pod.name_any(), since.filter(|_| !ready::is_ready(pod)))
-        };
-        self.0 = running.map(start).collect();
+        let since = |pod: &Pod| (pod.name_any(), self.0.get(&pod.name_any()).copied().unwrap_or(now));
+        self.0 = running.filter(|pod| !ready::is_ready(pod)).map(since).collect();
     }
 
-    /// How many pods were never ready. One that a quota admitted late in the wait has not had the time.
+    /// How many pods stay unready. One that a quota admitted late in the wait has not had the time.
     fn overdue(&self, now: Instant) -> usize {
-        self.0.values().flatten().filter(|since| now - **since > READY_WITHIN / 2).count()
+        self.0.values().filter(|since| now - **since > READY_WITHIN / 2).count()
     }
 }
 
-/// The refusal by a quota, if nothing else keeps the workload from its maximum. `never_ready` counts the pods that the
-/// quota admitted and that did not become ready.
-fn only_quota(problems: &[Problem], never_ready: usize) -> Option<&StartupCause> {
+/// The refusal by a quota, if nothing else keeps the workload from its maximum. `overdue` counts the pods that the
+/// quota admitted and that stay unready.
+fn only_quota(problems: &[Problem], overdue: usize) -> Option<&StartupCause> {
     match problems {
-        [only] if only.cause.is_quota() && never_ready == 0 => Some(&only.cause),
+        [only] if only.cause.is_quota() && overdue == 0 => Some(&only.cause),
         _ => None,
     }
 }
@@ -240,18 +237,18 @@ mod tests {
     fn a_quota_is_the_cause_only_if_the_admitted_pods_became_ready() {
         let quota = || problem(StartupCause::PodsRefused { message: "exceeded quota: cpu".to_owned() });
         let pending = || problem(StartupCause::NotScheduled { message: "no node".to_owned() });
-        for (problems, never_ready, expected) in [
+        for (problems, overdue, expected) in [
             (vec![quota()], 0, true),
             (vec![quota()], 1, false),
             (vec![quota(), pending()], 0, false),
             (vec![pending()], 0, false),
         ] {
-            assert_eq!(only_quota(&problems, never_ready).is_some(), expected, "{problems:?}, {never_ready}");
+            assert_eq!(only_quota(&problems, overdue).is_some(), expected, "{problems:?}, {overdue}");
         }
     }
 
     #[test]
-    fn only_pods_that_had_time_and_were_never_ready_are_overdue() {
+    fn only_pods_that_had_time_and_were_overdue_are_overdue() {
         let pod = |is_ready: &str| -> Pod {
             let status = serde_json::json!({"phase": "Running", "conditions": [{"type": "Ready", "status": is_ready}]});
             serde_json::from_value(serde_json::json!({"metadata": {"name": "web"}, "status": status})).unwrap()
@@ -259,15 +256,16 @@ mod tests {
         for (why, observations, expected) in [
             ("never ready", [(0, Some("False")), (50, Some("False"))], 1),
             ("ready in the end", [(0, Some("False")), (50, Some("True"))], 0),
-            ("ready earlier", [(0, Some("True")), (10, Some("False"))], 0),
+            ("ready only at first", [(0, Some("True")), (10, Some("False"))], 1),
+            ("unready for a moment", [(0, Some("True")), (50, Some("False"))], 0),
             ("admitted late", [(0, None), (50, Some("False"))], 0),
             ("deleted", [(0, Some("False")), (50, None)], 0),
         ] {
-            let (mut starts, begun) = (Starts::default(), Instant::now());
+            let (mut unready, begun) = (UnreadyPods::default(), Instant::now());
             for (second, is_ready) in observations {
-                starts.observe(is_ready.map(pod).iter(), begun + Duration::from_secs(second));
+                unready.observe(is_ready.map(pod).iter(), begun + Duration::from_secs(second));
             }
-            assert_eq!(starts.overdue(begun + READY_WITHIN), expected, "{why}");
+            assert_eq!(unready.overdue(begun + READY_WITHIN), expected, "{why}");
         }
     }
 
