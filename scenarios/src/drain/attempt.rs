@@ -57,6 +57,9 @@ pub async fn exhaust(ctx: &ScenarioContext, budget: &Budget, workload: &Workload
     // An autoscaler may have added pods, and a `minAvailable` budget allows evicting those too.
     let there = u32::try_from(pods.len()).unwrap_or(u32::MAX);
     let limit = allowed(budget.allows, there);
+    if limit >= there {
+        ctx.note(format!("{}: the budget allows evicting all pods, so no refusal is tested", workload.name.value));
+    }
     for pod in pods.iter().take(usize::try_from(limit + 1).unwrap_or(usize::MAX)) {
         let Some(one) = evict(ctx, workload, pod, requested.is_empty()).await? else { continue };
         let is_refused = one.refused.is_some();
