@@ -116,6 +116,19 @@ mod tests {
     }
 
     #[test]
+    fn durability_needs_a_power_loss_and_scaling_a_scale_down() {
+        let contract = systems::load("cordum").unwrap().contract;
+        let judges = contract.deployment(None).unwrap().judges();
+        for (promise, scenario) in [
+            ("nats.durability", "store.power-loss"),
+            ("redis.cluster", "store.power-loss"),
+            ("scaling", "autoscaler.scale-down"),
+        ] {
+            assert!(judges[promise].contains(scenario), "{promise}: {:?}", judges[promise]);
+        }
+    }
+
+    #[test]
     fn on_one_node_scenarios_that_move_pods_are_skipped_and_every_promise_keeps_a_judge() {
         let contract = systems::load("kosmos").unwrap().contract;
         let deployment = contract.deployment(Some("staging")).unwrap();

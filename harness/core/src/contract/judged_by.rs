@@ -57,7 +57,8 @@ impl Deployment<'_> {
         let ingresses = self.ingresses().map(|it| (it.promise.as_ref(), "ingress.routes"));
         let of_traefik = |it: &&ObjectFields| ["IngressRoute", "Middleware"].contains(&it.kind.as_str());
         let traefik = self.objects().filter(of_traefik).map(|it| (Some(&it.promise), "ingress.routes"));
-        let autoscalers = self.autoscalers().map(|it| (it.promise.as_ref(), "autoscaler.load"));
+        let scaling = ["autoscaler.load", "autoscaler.scale-down"];
+        let autoscalers = self.autoscalers().flat_map(|it| scaling.map(|name| (it.promise.as_ref(), name)));
         let symptoms = self.troubleshooting().map(|it| (Some(&it.promise), "troubleshooting.symptoms"));
         let procedures = self.procedures().map(|it| (Some(&it.promise), "procedures.printed"));
         let access = self.access().map(|it| (Some(&it.promise), "security.access"));
@@ -78,6 +79,8 @@ impl Deployment<'_> {
     fn of_stores(&self) -> Vec<Judged<'_>> {
         let stores = self.stores().map(|store| (store.promise.as_ref(), judges_of_store(&store.kind).0));
         let durability = self.stores().map(|it| (it.durability_promise.as_ref(), judges_of_store(&it.kind).0));
+        let on_disk = self.stores().filter(|store| store.kind.synced_within().is_some());
+        let on_disk = on_disk.map(|store| (store.durability(), "store.power-loss"));
         let with_tls = self.stores().filter(|store| store.client_tls.is_some());
         let with_tls = with_tls.map(|store| (store.promise.as_ref(), "security.tls"));
         let backups = self.backups().filter_map(|backup| {
@@ -89,6 +92,7 @@ impl Deployment<'_> {
         let connections = self.connections().map(|it| (Some(&it.promise), "postgres.connections"));
         stores
             .chain(durability)
+            .chain(on_disk)
             .chain(with_tls)
             .chain(backups)
             .chain(connections)
