@@ -11,6 +11,10 @@ use crate::manifests::workload::Workload;
 use crate::names;
 use crate::proposal::{self, NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
 
+/// When Redis syncs its append-only file, and its default, which [`StoreKind::synced_within`] relies on.
+const APPEND_FSYNC: &str = "appendfsync";
+const EVERY_SECOND: &str = "everysec";
+
 /// A server setting that the contract specifies for a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting<'a> {
@@ -27,7 +31,8 @@ impl Setting<'_> {
     pub fn is_met_by(&self, found: &str) -> bool {
         let same_time =
             || HumanDuration::parse(found).is_some_and(|it| Some(it) == HumanDuration::parse(&self.expected));
-        found.eq_ignore_ascii_case(&self.expected) || same_time()
+        let syncs_more_often = self.name == APPEND_FSYNC && found.eq_ignore_ascii_case("always");
+        found.eq_ignore_ascii_case(&self.expected) || same_time() || syncs_more_often
     }
 
     /// The server's default for the setting.
@@ -35,6 +40,7 @@ impl Setting<'_> {
         match self.check {
             names::APPEND_ONLY_FILE => "no".to_owned(),
             names::NODE_TIMEOUT => NODE_TIMEOUT_MS.to_string(),
+            _ if self.name == APPEND_FSYNC => EVERY_SECOND.to_owned(),
             _ => SYNC_INTERVAL.to_owned(),
         }
     }
@@ -44,11 +50,13 @@ impl Setting<'_> {
 /// append-only file.
 pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
     let durability = store.durability();
-    let append_only = || Setting {
-        check: names::APPEND_ONLY_FILE,
-        name: "appendonly",
-        expected: "yes".to_owned(),
-        promise: durability,
+    let setting =
+        |check, name, expected: &str| Setting { check, name, expected: expected.to_owned(), promise: durability };
+    let append_only = || {
+        [
+            setting(names::APPEND_ONLY_FILE, "appendonly", "yes"),
+            setting(names::SYNC_INTERVAL, APPEND_FSYNC, EVERY_SECOND),
+        ]
     };
     match &store.kind {
         StoreKind::RedisCluster { append_only: writes_log, node_timeout_ms, .. } => {
@@ -59,12 +67,11 @@ pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting
                 expected: node_timeout_ms.to_string(),
                 promise: failover.or(store.promise.as_ref()),
             };
-            writes_log.then(append_only).into_iter().chain([timeout]).collect()
+            writes_log.then(append_only).into_iter().flatten().chain([timeout]).collect()
         }
-        StoreKind::Redis { append_only: writes_log } => writes_log.then(append_only).into_iter().collect(),
+        StoreKind::Redis { append_only: writes_log } => writes_log.then(append_only).into_iter().flatten().collect(),
         StoreKind::NatsJetstream { sync_interval, .. } => {
-            let expected = sync_interval.clone();
-            vec![Setting { check: names::SYNC_INTERVAL, name: "sync_interval", expected, promise: durability }]
+            sync_interval.iter().map(|expected| setting(names::SYNC_INTERVAL, "sync_interval", expected)).collect()
         }
         StoreKind::Postgres { .. } | StoreKind::Etcd => vec![],
     }
@@ -83,8 +90,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<CheckResult> {
     let configured = Settings::of(context.manifests, found);
     let results = settings(context.deployment, store).into_iter().filter_map(|setting| {
-        let value = match setting.check {
-            names::SYNC_INTERVAL => configured.sync_interval(),
+        let value = match store.kind {
+            StoreKind::NatsJetstream { .. } => configured.sync_interval(),
             _ => configured.directive(setting.name),
         };
         // A setting that the manifests lack may be in a Secret or a custom image.

@@ -66,6 +66,12 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "redis.failover node-timeout cordum-redis: cluster-node-timeout is 10000, promised 5000",
         ),
         (
+            "ConfigMap/cordum-redis-config",
+            "/data/redis.conf",
+            json!("appendonly yes\nappendfsync no\ncluster-node-timeout 5000\n"),
+            "redis.cluster sync-interval cordum-redis: appendfsync is no, promised everysec",
+        ),
+        (
             "ConfigMap/cordum-nats-cluster-config",
             "/data/nats.conf",
             json!("jetstream {store_dir: /data}\n"),

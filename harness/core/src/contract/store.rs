@@ -2,6 +2,7 @@
 
 use super::model::{Only, Ref};
 use crate::duration::HumanDuration;
+use crate::proposal::SYNC_INTERVAL;
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -77,7 +78,9 @@ pub enum StoreKind {
         /// Replicas of every stream.
         stream_replicas: u32,
         streams: Vec<String>,
-        sync_interval: String,
+        /// Absent if the document promises none: the server may then sync as seldom as it does by default.
+        #[serde(default)]
+        sync_interval: Option<String>,
     },
     /// etcd. Each endpoint is a member, which is queried for its leader. Clients use neither TLS nor authentication.
     Etcd,
@@ -92,8 +95,10 @@ impl StoreKind {
             Self::RedisCluster { append_only, .. } | Self::Redis { append_only } => {
                 append_only.then_some(Duration::from_secs(1))
             }
-            Self::NatsJetstream { sync_interval, .. } if sync_interval == "always" => Some(Duration::ZERO),
-            Self::NatsJetstream { sync_interval, .. } => HumanDuration::parse(sync_interval).map(|interval| interval.0),
+            Self::NatsJetstream { sync_interval, .. } => match sync_interval.as_deref().unwrap_or(SYNC_INTERVAL) {
+                "always" => Some(Duration::ZERO),
+                interval => HumanDuration::parse(interval).map(|interval| interval.0),
+            },
             Self::Postgres { .. } | Self::Etcd => Some(Duration::ZERO),
         }
     }
@@ -262,6 +267,7 @@ mod tests {
             ("redis: {appendOnly: false}".to_owned(), None),
             ("postgres: {database: d, user: u}".to_owned(), Some(Duration::ZERO)),
             (nats("2m"), Some(second * 120)),
+            (nats("null"), Some(second * 120)),
             (nats("always"), Some(Duration::ZERO)),
             (nats("sometimes"), None),
         ] {
