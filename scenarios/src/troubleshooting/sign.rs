@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long a Job may run until it counts as stuck.
-const ENDS_WITHIN: Duration = Duration::from_secs(30);
+/// How long a Job may run, or a pod be pending, until it counts as stuck.
+const STUCK_AFTER: Duration = Duration::from_secs(30);
 
 /// How often each container has restarted, by pod and container.
 pub type Restarts = BTreeMap<(String, String), i32>;
@@ -27,11 +27,14 @@ pub fn restarts(pods: &[Arc<Pod>]) -> Restarts {
 
 /// Whether one of these pods shows the sign. `before` holds the restart counts before the mistake.
 pub fn shows_on_pods(sign: &Sign, pods: &[&Arc<Pod>], before: &Restarts, now: Timestamp) -> bool {
+    let is_old = |pod: &Pod| age(pod, now).is_some_and(|age| age > STUCK_AFTER);
+    let is_pending = |pod: &Pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Pending");
     pods.iter().any(|pod| match sign {
         Sign::Status(status) => has_status(pod, status),
         Sign::NotReady => fails_readiness(pod, now),
         Sign::Restarted => has_restarted(pod, before),
-        Sign::Unfinished => !is_finished(pod) && age(pod, now).is_some_and(|age| age > ENDS_WITHIN),
+        Sign::StaysPending => is_pending(pod) && is_old(pod),
+        Sign::Unfinished => !is_finished(pod) && is_old(pod),
         _ => false,
     })
 }
@@ -203,6 +206,16 @@ mod tests {
         let pod = pod(&json!({}), &json!([]));
         for (seconds, expected) in [(30, false), (31, true)] {
             assert_eq!(shows_on_pods(&Sign::Unfinished, &[&pod], &Restarts::new(), after(seconds)), expected);
+        }
+    }
+
+    #[test]
+    fn only_an_old_pod_that_has_not_started_stays_pending() {
+        for (phase, seconds, expected) in [("Pending", 30, false), ("Pending", 31, true), ("Running", 31, false)] {
+            let mut pod = Pod::clone(&pod(&json!({}), &json!([])));
+            pod.status.get_or_insert_default().phase = Some(phase.to_owned());
+            let shows = shows_on_pods(&Sign::StaysPending, &[&Arc::new(pod)], &Restarts::new(), after(seconds));
+            assert_eq!(shows, expected, "{phase} {seconds}");
         }
     }
 

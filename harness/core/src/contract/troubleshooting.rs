@@ -103,6 +103,8 @@ pub enum Sign {
     Restarted,
     /// One of its pods waits for an unbound claim.
     ClaimPending,
+    /// One of its pods is still in the phase `Pending` half a minute after its creation, for any reason.
+    StaysPending,
     /// The Job has a pod and has not ended half a minute after its start.
     Unfinished,
     /// No ready pod is behind the Service.
