@@ -145,7 +145,7 @@ promises:
     overlays: [production]
   - id: updates
     says: Rolling updates replace pods one after the other, and can be rolled back
-    reference: cordum.md, 11. Upgrade Procedures, Rolling Updates; Rollback
+    reference: cordum.md, 11. Upgrade Procedures, Rolling Updates; Rollback; 13. Helm Charts, Upgrade
     expectations: [kubernetes.rolling-restart, kubernetes.rolls-back]
   - id: helm.values
     says: Without other values, images have the tag v0.9.7, and the gateway allows 50 requests a second and has no logins of users
@@ -195,7 +195,7 @@ promises:
     reference: cordum.md, 12. Troubleshooting, Common Issues
     overlays: [local, production]
   - id: troubleshooting.init-secret
-    says: The init job is stuck without its TLS secret, until that is created
+    says: The init job is stuck in Pending without its TLS secret, until that is created
     reference: cordum.md, 5. Redis Clustering, Troubleshooting Init Failures
     overlays: [production]
   - id: troubleshooting.init-connection
@@ -616,13 +616,14 @@ stores:
     overlays: [production]
 
   # The guide promises nothing of these two. Without the chart's claims, their data is gone with their pods.
-  - name: redis
+  - &single-redis
+    name: redis
     kind:
       redis: {appendOnly: false}
     workload: redis
     port: 6379
     endpoints: [redis.cordum.svc:6379]
-    overlays: [base, local, helm]
+    overlays: [base, local]
   - &single-nats
     name: nats
     kind:
@@ -631,7 +632,13 @@ stores:
     port: 4222
     endpoints: [nats.cordum.svc:4222]
     overlays: [base, local]
-  - {<<: *single-nats, durabilityPromise: helm.persistence, overlays: [helm]}
+  # The chart's chapter promises that data is kept, and names no sync interval.
+  - {<<: *single-redis, kind: {redis: {appendOnly: true}}, durabilityPromise: helm.persistence, overlays: [helm]}
+  - <<: *single-nats
+    kind:
+      nats-jetstream: {servers: 1, streamReplicas: 1, streams: [CORDUM_SYS, CORDUM_JOBS]}
+    durabilityPromise: helm.persistence
+    overlays: [helm]
 
 quorums:
   - workload: cordum-nats
@@ -959,7 +966,9 @@ accepted:
   - promise: troubleshooting.init-partial
     check: troubleshooting.symptoms/symptom-shows
     subject: ERR Nodes don't agree about configuration
-    reason: redis-cli refuses nodes that know each other before it compares their configurations (finding 43)
+    reason: >-
+      redis-cli refuses nodes that know each other before it compares their configurations. Deleted pods keep theirs, so the fix that
+      is judged is redis-cli --cluster fix (finding 43)
     link: FINDINGS.md#finding-43
 
 autoscalers:
@@ -1481,7 +1490,7 @@ troubleshooting:
       name: cordum-redis-cluster-init
       namespace: cordum
       spec: {template: {spec: {volumes: [{name: tls, secret: {secretName: no-such-secret}}]}}}
-    seen: unfinished
+    seen: stays-pending
     promise: troubleshooting.init-secret
     overlays: [production]
   # The real symptom (finding 38). The job looks below a Service that does not exist: if the real one were changed, cached DNS
