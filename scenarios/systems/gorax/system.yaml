@@ -430,6 +430,12 @@ connections:
       - {workload: prod-gorax-worker, size: {fixed: 25}}
     promise: scaling.production
     overlays: [production]
+  - store: postgres
+    pools:
+      - {workload: staging-gorax-api, size: {fixed: 25}}
+      - {workload: staging-gorax-worker, size: {fixed: 25}}
+    promise: scaling.staging
+    overlays: [staging]
 
 # The guide has no paths of the API: these are the stand-in's.
 pipelines:
@@ -849,6 +855,11 @@ accepted:
     check: postgres.connections/connections-suffice
     overlays: [production]
     reason: pools of 50 pods have 1250 connections, and more during a rollout, where PostgreSQL takes 100 (finding 11)
+    link: FINDINGS.md#finding-11
+  - promise: scaling.staging
+    check: postgres.connections/connections-suffice
+    overlays: [staging]
+    reason: pools of 16 pods have 400 connections, and more during a rollout, where PostgreSQL takes 100 (finding 11)
     link: FINDINGS.md#finding-11
 
 steadyState:

@@ -316,6 +316,11 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {httpGet: {port: 3999}}}]}}}
     seen: restarted
     promise: troubleshooting.probes
+  # The real symptom of a missing JWT secret (finding 3).
+  - symptom: CreateContainerConfigError
+    cause: {kind: Secret, name: nexus-runtime-secrets, namespace: nexus-runtime, data: {JWT_SECRET: null}, restarts: nexus-runtime}
+    seen: {status: CreateContainerConfigError}
+    promise: troubleshooting.authentication
   - symptom: Ingress not reaching pods
     cause:
       kind: Service

@@ -22,12 +22,31 @@ overlays:
     remark: >-
       this is an installation for development: every line of the checklist that it does not meet is reported as an accepted failure
 
+# In the order of the checklist's groups.
 promises:
   - id: secrets
     says: Credentials and the certificate come from Secrets, the database's from volundr-db, the key for Anthropic from volundr-anthropic-api
     reference: volundr.md, Required; Security
   - id: ingress.tls
     says: The ingress terminates TLS
+    reference: volundr.md, Required
+  - id: database.external
+    says: An external PostgreSQL can be reached from the cluster
+    reference: volundr.md, Required
+  - id: database.migrations
+    says: An init container applies the migrations of the database
+    reference: volundr.md, Required
+    enforcedBy: volundr-migrations
+  - id: identity
+    says: EnvoyHeaderIdentityAdapter identifies users
+    reference: volundr.md, Required
+    enforcedBy: volundr-api
+  - id: authorization
+    says: SimpleRoleAuthorizationAdapter or CerbosAuthorizationAdapter authorizes users
+    reference: volundr.md, Required
+    enforcedBy: volundr-api
+  - id: storage.shared
+    says: Several nodes can write to the volumes of sessions and homes
     reference: volundr.md, Required
   - id: security.pods
     says: Pods run as non-root users, without capabilities and with a read-only root
@@ -41,54 +60,6 @@ promises:
     says: Tokens for Git come from a Secret
     reference: volundr.md, Security
     overlays: [production, alternatives, development]
-  - id: resources
-    says: API and sessions have requests and limits
-    reference: volundr.md, Recommended
-    overlays: [production, alternatives, development]
-  - id: scaling
-    says: The stateless API scales horizontally, between a minimum and a maximum number of replicas
-    reference: volundr.md, Recommended; Scaling
-    overlays: [production, alternatives, development]
-  - id: availability
-    says: A disruption budget keeps the API available
-    reference: volundr.md, Recommended
-    overlays: [production, alternatives, development]
-  - id: network
-    says: Policies restrict traffic between pods to what the deployment needs
-    reference: volundr.md, Recommended
-    overlays: [production, alternatives, development]
-  - id: api
-    says: The API's probes use /health
-    reference: volundr.md, Monitoring
-  - id: sessions
-    says: Each session has one Skuld broker
-    reference: volundr.md, Scaling
-  - id: events.sticky
-    says: With several replicas, sticky sessions keep a client at the replica that streams to it
-    reference: volundr.md, Scaling
-    overlays: [production]
-  - id: database.external
-    says: An external PostgreSQL can be reached from the cluster
-    reference: volundr.md, Required
-  - id: database.migrations
-    says: An init container applies the migrations of the database
-    reference: volundr.md, Required
-    enforcedBy: volundr-migrations
-  - id: database.connections
-    says: The pools of all replicas together need no more connections than PostgreSQL has
-    reference: volundr.md, Recommended; Scaling
-    overlays: [production, alternatives, development]
-  - id: identity
-    says: EnvoyHeaderIdentityAdapter identifies users
-    reference: volundr.md, Required
-    enforcedBy: volundr-api
-  - id: authorization
-    says: SimpleRoleAuthorizationAdapter or CerbosAuthorizationAdapter authorizes users
-    reference: volundr.md, Required
-    enforcedBy: volundr-api
-  - id: storage.shared
-    says: Several nodes can write to the volumes of sessions and homes
-    reference: volundr.md, Required
   - id: tokens.api
     says: An Envoy beside the API rejects requests without a valid token
     reference: volundr.md, Security
@@ -114,6 +85,26 @@ promises:
     reference: volundr.md, Security
     enforcedBy: volundr-api
     overlays: [production, alternatives, development]
+  - id: resources
+    says: API and sessions have requests and limits
+    reference: volundr.md, Recommended
+    overlays: [production, alternatives, development]
+  - id: scaling
+    says: The stateless API scales horizontally, between a minimum and a maximum number of replicas
+    reference: volundr.md, Recommended; Scaling
+    overlays: [production, alternatives, development]
+  - id: availability
+    says: The API has a disruption budget, and stays available during drains and rollouts
+    reference: volundr.md, Recommended
+    overlays: [production, alternatives, development]
+  - id: network
+    says: Policies restrict traffic between pods to what the deployment needs
+    reference: volundr.md, Recommended
+    overlays: [production, alternatives, development]
+  - id: database.connections
+    says: The pools of all replicas together need no more connections than PostgreSQL has
+    reference: volundr.md, Recommended; Scaling
+    overlays: [production, alternatives, development]
   - id: claims.isolated
     says: A Kyverno policy keeps sessions from mounting each other's volumes
     reference: volundr.md, Recommended
@@ -124,11 +115,9 @@ promises:
     reference: volundr.md, Recommended
     enforcedBy: volundr-api
     overlays: [production, alternatives, development]
-  - id: events.shared
-    says: With a pub/sub layer, every replica streams every event
-    reference: volundr.md, Scaling
-    enforcedBy: volundr-api
-    overlays: [alternatives]
+  - id: api
+    says: The API's probes use /health
+    reference: volundr.md, Monitoring
   - id: endpoints
     says: The API streams states of sessions, and reports the health of its event pipeline
     reference: volundr.md, Monitoring
@@ -136,6 +125,18 @@ promises:
   - id: telemetry
     says: With a collector, there are traces and metrics of OpenTelemetry
     reference: volundr.md, Monitoring
+    enforcedBy: volundr-api
+    overlays: [alternatives]
+  - id: sessions
+    says: Each session has one Skuld broker
+    reference: volundr.md, Scaling
+  - id: events.sticky
+    says: With several replicas, sticky sessions keep a client at the replica that streams to it
+    reference: volundr.md, Scaling
+    overlays: [production]
+  - id: events.shared
+    says: With a pub/sub layer, every replica streams every event
+    reference: volundr.md, Scaling
     enforcedBy: volundr-api
     overlays: [alternatives]
 
@@ -700,6 +701,7 @@ quorums:
   - workload: volundr
     minReady: 1
     because: one replica serves clients
+    duringRollouts: true
     promise: availability
     overlays: [production, alternatives]
 
