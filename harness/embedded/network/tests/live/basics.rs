@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::SERVICES;
 use embedded_apimachinery::{Actor, Api, ApiExt, Store};
