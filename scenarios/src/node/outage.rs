@@ -63,6 +63,8 @@ pub async fn lose(ctx: &ScenarioContext, nodes: &[String], outage: Outage, situa
     if let Some(after_notice) = &observed.seen {
         after_notice.check(ctx, &histories, situation);
     }
+    let power_lost = TimeWindow { from_us: observed.injected_us, to_us: observed.effective_us };
+    let writers = writers.map(|writers| if stays_away { writers } else { writers.after_power_loss(power_lost) });
     Writers::conclude(writers, Some(is_steady)).await
 }
 

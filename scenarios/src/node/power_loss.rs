@@ -7,7 +7,7 @@
 
 use crate::volumes::own::OwnVolumes;
 use crate::workload::checks::{self, Allowance, Served};
-use crate::workload::writers::allowed;
+use crate::workload::writers::{LATE, allowed, may_lose};
 use crate::workload::{Client, Histories, Writers, now_us};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
@@ -27,10 +27,6 @@ use kube::Api;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Allowance for sync lag: the sync interval starts when the last sync has finished, and a busy disk takes longer.
-/// Redis falls a second behind before it blocks its clients.
-const LATE: Duration = Duration::from_secs(1);
 
 /// Linux writes back older data by itself (`vm.dirty_expire_centisecs`), so no store can lose more.
 const WRITTEN_BACK: Duration = Duration::from_secs(30);
@@ -143,11 +139,6 @@ fn claim_of(pod: &Arc<Pod>) -> Option<(String, String)> {
     let mut volumes = pod.spec.as_ref()?.volumes.iter().flatten();
     let claim = volumes.find_map(|volume| volume.persistent_volume_claim.as_ref())?;
     Some((pod.metadata.namespace.clone()?, claim.claim_name.clone()))
-}
-
-/// How much a store may lose if it syncs within this time after acknowledging a write.
-fn may_lose(synced_within: Duration) -> Duration {
-    if synced_within.is_zero() { Duration::ZERO } else { synced_within + LATE }
 }
 
 /// How long clients write before a cut, so that disks can lose more than any of the stores may.

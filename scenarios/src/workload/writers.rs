@@ -3,18 +3,27 @@
 
 use super::checks::{self, Allowance};
 use super::{Client, Fleet, Histories, Load, start_load, start_load_beside};
+use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::store::{Store, StoreKind};
+use gauntlet_core::duration::micros;
 use gauntlet_core::{Control, Error, expectation};
 use gauntlet_engine::ScenarioContext;
 use std::sync::OnceLock;
+use std::time::Duration;
 
 const NOTHING: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
+
+/// Allowance for sync lag: the sync interval starts when the last sync has finished, and a busy disk takes longer.
+/// Redis falls a second behind before it blocks its clients.
+pub(crate) const LATE: Duration = Duration::from_secs(1);
 
 /// Clients of everything in the contract that keeps data.
 pub struct Writers<'a> {
     ctx: &'a ScenarioContext,
     fleet: Fleet<'a>,
+    /// Within this window, nodes lost their power.
+    power_lost: Option<TimeWindow>,
 }
 
 impl<'a> Writers<'a> {
@@ -46,7 +55,7 @@ impl<'a> Writers<'a> {
             return Ok((asked, None));
         }
         let (control, fleet) = start_load_beside(ctx, load).await?;
-        Ok((control, Some(Self { ctx, fleet })))
+        Ok((control, Some(Self { ctx, fleet, power_lost: None })))
     }
 
     /// Like [`Writers::start`], without a Services client. The control covers only the writers. They look up the
@@ -56,7 +65,12 @@ impl<'a> Writers<'a> {
     /// As [`Writers::start`].
     pub async fn alone(ctx: &'a ScenarioContext) -> Result<(Control, Self), Error> {
         let (control, fleet) = start_load(ctx, Load { looks_up: true, ..Load::every_ms(50) }).await?;
-        Ok((control, Self { ctx, fleet }))
+        Ok((control, Self { ctx, fleet, power_lost: None }))
+    }
+
+    /// Notes that nodes lost their power within this window, which may cost a single Redis its unsynced writes.
+    pub fn after_power_loss(self, window: TimeWindow) -> Self {
+        Self { power_lost: Some(window), ..self }
     }
 
     /// The clients, for querying their progress.
@@ -91,13 +105,17 @@ impl<'a> Writers<'a> {
     /// # Errors
     /// As [`Writers::conclude`].
     pub async fn judge(self, is_steady: bool) -> Result<Histories, Error> {
-        let Self { ctx, fleet } = self;
+        let Self { ctx, fleet, power_lost } = self;
         let histories = fleet.finish_after_recovery(is_steady).await?;
         let deployment = ctx.deployment();
         for client in Client::all(deployment) {
-            match allowed(deployment, client) {
-                Some((allowance, promise)) => checks::acknowledged_to(ctx, &histories, client, allowance, promise),
-                None => ctx.note(format!("{}: the contract does not say how much it may lose", client.name())),
+            let Some((allowance, promise)) = allowed(deployment, client) else {
+                ctx.note(format!("{}: the contract does not say how much it may lose", client.name()));
+                continue;
+            };
+            match power_lost.and_then(|window| unsynced(deployment, client, window)) {
+                Some(excused) => checks::synced_data(ctx, &histories, client, (allowance, promise), vec![excused]),
+                None => checks::acknowledged_to(ctx, &histories, client, allowance, promise),
             }
         }
         Ok(histories)
@@ -133,16 +151,37 @@ fn allowed_of_postgres<'a>(deployment: Deployment<'a>, store: &'a Store) -> Opti
     Some((NOTHING, promise))
 }
 
-/// Redis replicates asynchronously, so some writes are lost by design. A single server without AOF keeps nothing.
-fn allowed_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
+/// A single server without AOF keeps nothing. With AOF and no objective, its promise of durability allows no loss but
+/// that of [`unsynced`] writes.
+fn allowed_of_redis<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<(Allowance, &'a str)> {
+    let is_single_with_log = matches!(store.kind, StoreKind::Redis { append_only: true });
+    let durability = store.durability().filter(|_| is_single_with_log);
+    objective_of_redis(deployment, store).or(durability.map(|promise| (NOTHING, promise.as_str())))
+}
+
+/// Redis replicates asynchronously, so some writes are lost by design.
+fn objective_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
     if let Some(failover) = deployment.failover(&store.name.value) {
         let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);
         return Some((Allowance { plain_percent, replicated }, failover.promise.as_str()));
     }
     let drain = deployment.contract.objectives.drain.as_ref()?;
+    let is_promised = deployment.promises().any(|promise| promise.id.value == drain.promise.value);
     let keeps_data = !matches!(store.kind, StoreKind::Redis { append_only: false });
     let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
-    keeps_data.then_some((allowance, drain.promise.as_str()))
+    (is_promised && keeps_data).then_some((allowance, drain.promise.as_str()))
+}
+
+/// The window whose writes a Redis may lose with its power. `None` if an objective limits its losses instead.
+fn unsynced(deployment: Deployment<'_>, client: Client<'_>, power_lost: TimeWindow) -> Option<TimeWindow> {
+    let Client::Redis(store) = client else { return None };
+    let synced_within = store.kind.synced_within().filter(|_| objective_of_redis(deployment, store).is_none())?;
+    Some(TimeWindow { from_us: power_lost.from_us.saturating_sub(micros(may_lose(synced_within))), ..power_lost })
+}
+
+/// How much a store may lose if it syncs within this time after acknowledging a write.
+pub(crate) fn may_lose(synced_within: Duration) -> Duration {
+    if synced_within.is_zero() { Duration::ZERO } else { synced_within + LATE }
 }
 
 #[cfg(test)]
@@ -195,6 +234,22 @@ mod tests {
             let allowed = allowed_in(&contract);
             let redis = allowed.iter().find(|(name, ..)| name == "redis");
             assert_eq!(redis.map(|(_, _, promise)| promise.as_str()), expected);
+        }
+    }
+
+    #[test]
+    fn a_single_redis_without_an_objective_may_lose_only_unsynced_writes() {
+        let power_lost = TimeWindow { from_us: 10_000_000, to_us: 11_000_000 };
+        for (overlay, promise, excused_from_us) in [
+            (Some("helm"), Some("helm.persistence"), Some(8_000_000)),
+            (Some("base"), None, None),
+            (Some("production"), Some("redis.failover"), None),
+        ] {
+            let contract = crate::systems::load("cordum").unwrap().contract;
+            let deployment = contract.deployment(overlay).unwrap();
+            let client = Client::Redis(deployment.store("redis").unwrap());
+            assert_eq!(allowed(deployment, client).map(|(_, promise)| promise), promise, "{overlay:?}");
+            assert_eq!(unsynced(deployment, client, power_lost).map(|it| it.from_us), excused_from_us, "{overlay:?}");
         }
     }
 }
