@@ -494,14 +494,16 @@ impl<'a> Watched<'a> {
     }
 }
 
-/// The containers of a pod by `pod/container`, or by the pod alone where it has only one.
+/// The containers of a pod by `pod/container`, or by the pod alone where it has only one. Those that have not been created
+/// yet are left out: their first start is no restart.
 fn containers(pod: &Pod) -> Vec<(String, Instance)> {
     let statuses = containers_of(pod);
     let name = |container: &str| match statuses {
         [_] => pod.name_any(),
         _ => format!("{}/{container}", pod.name_any()),
     };
-    statuses.iter().map(|status| (name(&status.name), Instance::of(status))).collect()
+    let created = statuses.iter().filter(|status| status.container_id.is_some() || status.restart_count > 0);
+    created.map(|status| (name(&status.name), Instance::of(status))).collect()
 }
 
 #[cfg(test)]
@@ -623,6 +625,20 @@ mod tests {
             assert_eq!((restarts.len(), watched.lost.len()), (restarted, lost), "{seen:?}");
             let disturbed = watched.disturbed(&BTreeMap::new());
             assert_eq!(disturbed.contains("web-5d-a"), restarted + lost > 0, "{seen:?}");
+        }
+    }
+
+    #[test]
+    fn the_first_start_of_a_pod_that_was_added_is_no_restart() {
+        let mut creating = snapshot(0, false);
+        let status = Arc::make_mut(&mut creating.pods[0]).status.as_mut().unwrap();
+        status.container_statuses.as_mut().unwrap()[0].container_id = None;
+        for (later, expected) in [(vec![0], 0), (vec![0, 1], 1)] {
+            let workload = Workload::new("Deployment", "shop", "web");
+            let mut watched = Watched::of(&workload);
+            watched.look(&creating);
+            later.iter().for_each(|restarts| watched.look(&snapshot(*restarts, true)));
+            assert_eq!(running::restarts(&watched.first, &watched.last).len(), expected, "{later:?}");
         }
     }
 
