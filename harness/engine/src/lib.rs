@@ -19,7 +19,7 @@
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
-//! - [`worker`]: scenarios one after the other on clusters
+//! - [`worker`]: scenarios one after the other on clusters; `replicas`: whether one has room for the next
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
 //! - [`mod@run`]: the top-level run
 //! - [`clean`]: healing what dead runs left
@@ -41,6 +41,7 @@ mod overload;
 pub mod plan;
 mod recorder;
 pub mod release;
+mod replicas;
 pub mod rerun;
 mod results;
 pub mod retained;

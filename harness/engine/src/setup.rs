@@ -4,6 +4,7 @@ use crate::bus::Emitter;
 use crate::context::EventProgress;
 use crate::diagnostics::{self, Collector, Target};
 use crate::release::Release;
+use crate::replicas::Replicas;
 use crate::startup::{self, NotUp, Start};
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::diagnostics::learn_secrets;
@@ -243,6 +244,8 @@ pub struct Deployed {
     pub view: Arc<View>,
     /// A scenario has run on it.
     pub used: bool,
+    /// As they were right after the deployment.
+    pub(crate) replicas: Replicas,
 }
 
 /// Emits the start, finish and error events of stages.
@@ -347,7 +350,10 @@ impl Deployer<'_> {
                 return Err(ended.into());
             }
         };
-        let Err(cause) = installed else { return Ok(Deployed { cluster, view, used: false }) };
+        let Err(cause) = installed else {
+            let replicas = Replicas::of(&self.release.objects, &self.release.workloads, &view.snapshot());
+            return Ok(Deployed { cluster, view, used: false, replicas });
+        };
         if !self.interrupted.is_cancelled() {
             let target = Target { folder: self.diagnostics, scenario: None, bounds: self.collector.bounds() };
             self.collector.collect(cluster.as_ref(), target).await;

@@ -59,7 +59,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
         }
         let need = planned.scenario.info().cluster;
         let is_in_the_way = |deployed: &mut Deployed| match need {
-            ClusterNeed::Shared => false,
+            ClusterNeed::Shared => deployed.used && is_scaled_up(&shared, deployed),
             ClusterNeed::Own => deployed.used,
             ClusterNeed::Zones | ClusterNeed::PreviousRelease => true,
         };
@@ -92,6 +92,14 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
     if let Some(deployed) = current {
         retire(&shared, &deployed, None).await;
     }
+}
+
+/// Whether an earlier scenario has left a workload with more replicas, which is then noted.
+fn is_scaled_up(shared: &Shared, deployed: &Deployed) -> bool {
+    let Some(workload) = deployed.replicas.scaled_up(&deployed.view.snapshot()) else { return false };
+    let text = format!("{workload} was scaled up and uses more of its quota: the system is deployed again");
+    shared.emitter.emit(Event::Note { scenario: None, text });
+    true
 }
 
 /// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
