@@ -89,7 +89,10 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 
 fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<CheckResult> {
     let configured = Settings::of(context.manifests, found);
-    let results = settings(context.deployment, store).into_iter().filter_map(|setting| {
+    // Without an append-only file there is nothing to sync.
+    let has_log = configured.directive("appendonly").is_some_and(|value| value.eq_ignore_ascii_case("yes"));
+    let settings = settings(context.deployment, store).into_iter().filter(|it| has_log || it.name != APPEND_FSYNC);
+    let results = settings.filter_map(|setting| {
         let value = match store.kind {
             StoreKind::NatsJetstream { .. } => configured.sync_interval(),
             _ => configured.directive(setting.name),

@@ -161,7 +161,7 @@ fn data_loss_reason(workload: &Workload<'_>, writes_log: bool) -> Option<String>
     let has_claim = has_templates || workload.needs().iter().any(|needed| needed.kind == "PersistentVolumeClaim");
     match (writes_log, has_claim) {
         (false, _) => {
-            Some("without `appendonly yes` it may lose acknowledged writes, so nothing is promised".to_owned())
+            Some("without `appendonly yes`, or with `appendfsync no`, it may lose acknowledged writes, so nothing is promised".to_owned())
         }
         (true, false) => Some("it has no volume claim, so its data is lost with its pod".to_owned()),
         (true, true) => None,
@@ -229,7 +229,7 @@ impl Proposed {
 
     fn store(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, found: &Found<'_>) {
         let (settings, replicas) = (Settings::of(manifests, workload), workload.replicas());
-        let append_only = settings.directive("appendonly") == Some("yes");
+        let append_only = syncs_log(&settings);
         let (kind, default_port, objective) = match &found.known {
             Known::RedisCluster { replicas_per_primary } => {
                 let timeout = node_timeout_ms(&settings);
@@ -360,6 +360,11 @@ impl Proposed {
         self.promises.push((id, says));
         self.consensus.push(row);
     }
+}
+
+/// Whether Redis writes an append-only file and syncs it.
+fn syncs_log(settings: &Settings) -> bool {
+    settings.directive("appendonly") == Some("yes") && settings.directive("appendfsync") != Some("no")
 }
 
 /// The time without a response after which Redis Cluster nodes consider a peer failed.

@@ -83,6 +83,7 @@ fn a_single_server_promises_to_keep_data_only_where_it_can() {
         ("postgres:16.3", "[]", "", true, Some("the manifests do not specify its POSTGRES_PASSWORD")),
         ("postgres:16.3", "[]", "{name: POSTGRES_HOST_AUTH_METHOD, value: trust}", true, None),
         ("redis:7", log, "", true, None),
+        ("redis:7", "[--appendonly, \"yes\", --appendfsync, \"no\"]", "", true, Some("without `appendonly yes`")),
         ("redis:7", log, "", false, Some("it has no volume claim")),
         ("redis:7", "[\"--save\", \"\", \"--appendonly\", \"no\"]", "", true, Some("without `appendonly yes`")),
     ] {
