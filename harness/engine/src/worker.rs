@@ -59,7 +59,8 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
         }
         let need = planned.scenario.info().cluster;
         let is_in_the_way = |deployed: &mut Deployed| match need {
-            ClusterNeed::Shared => deployed.used && is_scaled_up(&shared, deployed),
+            // A deployment that is kept would be in the way of the next one on an existing cluster.
+            ClusterNeed::Shared => deployed.used && !shared.options.keep.keeps(true) && is_scaled_up(&shared, deployed),
             ClusterNeed::Own => deployed.used,
             ClusterNeed::Zones | ClusterNeed::PreviousRelease => true,
         };
