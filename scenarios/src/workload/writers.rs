@@ -159,7 +159,8 @@ fn allowed_of_redis<'a>(deployment: Deployment<'a>, store: &'a Store) -> Option<
     objective_of_redis(deployment, store).or(durability.map(|promise| (NOTHING, promise.as_str())))
 }
 
-/// Redis replicates asynchronously, so some writes are lost by design.
+/// Redis replicates asynchronously, so some writes are lost by design. The drain's limit does not cover a single server
+/// that has another promise.
 fn objective_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(Allowance, &'a str)> {
     if let Some(failover) = deployment.failover(&store.name.value) {
         let (plain_percent, replicated) = (failover.plain_loss_percent, failover.replicated_loss);
@@ -167,9 +168,14 @@ fn objective_of_redis<'a>(deployment: Deployment<'a>, store: &Store) -> Option<(
     }
     let drain = deployment.contract.objectives.drain.as_ref()?;
     let is_promised = deployment.promises().any(|promise| promise.id.value == drain.promise.value);
-    let keeps_data = !matches!(store.kind, StoreKind::Redis { append_only: false });
+    let is_about_it = match store.kind {
+        StoreKind::Redis { append_only } => {
+            append_only && store.durability().is_none_or(|own| own.value == drain.promise.value)
+        }
+        _ => true,
+    };
     let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };
-    (is_promised && keeps_data).then_some((allowance, drain.promise.as_str()))
+    (is_promised && is_about_it).then_some((allowance, drain.promise.as_str()))
 }
 
 /// The window whose writes a Redis may lose with its power. `None` if an objective limits its losses instead.
