@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn only_pods_that_had_time_and_were_overdue_are_overdue() {
+    fn only_pods_that_stay_unready_are_overdue() {
         let pod = |is_ready: &str| -> Pod {
             let status = serde_json::json!({"phase": "Running", "conditions": [{"type": "Ready", "status": is_ready}]});
             serde_json::from_value(serde_json::json!({"metadata": {"name": "web"}, "status": status})).unwrap()
