@@ -254,12 +254,15 @@ fn judge(
     let metric = Some(names::LONGEST_UNAVAILABILITY);
     let served = Served { client: store.name(), groups: None, window, limit, metric };
     checks::served(ctx, histories, check(names::SERVED_AGAIN), served);
-    if !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {
+    // Such a store may lose all that its client wrote before the cut, however often the power is cut.
+    let may_lose_all = store.may_lose >= WRITTEN_BACK;
+    if may_lose_all || !cuts.iter().any(|cut| cut.is_conclusive(store.may_lose)) {
         let lost_us = cuts.iter().map(|cut| cut.lost_us).max().unwrap_or_default();
         let reason = NotObserved::DisksLostLittle { lost_us, allowed_us: micros(store.may_lose) };
         let is_stream = matches!(store.store.kind, StoreKind::NatsJetstream { .. });
         let check = check(if is_stream { names::MESSAGES_INTACT } else { names::ACKNOWLEDGED_WRITES });
-        ctx.record(check.unknown(Finding::not_observed(reason)));
+        let finding = Finding::not_observed(reason);
+        ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
         return;
     }
     let excused = cuts.iter().filter_map(|cut| cut.excuses(store.may_lose)).collect();
