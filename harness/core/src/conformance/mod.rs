@@ -85,9 +85,10 @@ impl<'a> Context<'a> {
         found.map(|manifest| &manifest.object)
     }
 
-    /// Converts an object's comparison to a check result. `None` if the contract names no promise.
+    /// Converts an object's comparison to a check result. `None` if the contract names no promise of this overlay.
     fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
-        let check = Check::new(self.scenario, name, promise?.as_str());
+        let promise = promise.filter(|promise| self.deployment.is_promised(promise))?;
+        let check = Check::new(self.scenario, name, promise.as_str());
         Some(compared.result(&check.about(subject).when(Situation::NoFault)))
     }
 }

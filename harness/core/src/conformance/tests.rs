@@ -31,6 +31,16 @@ fn the_production_overlay_of_cordum_is_as_its_document_says() {
 }
 
 #[test]
+fn what_an_overlay_does_not_promise_is_not_checked_on_it() {
+    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
+    let contract = Contract::parse("system.yaml", text).unwrap();
+    for (overlay, expected) in [("production", true), ("helm", false)] {
+        let results = check("deployment.conformance", contract.deployment(Some(overlay)).unwrap(), &objects());
+        assert_eq!(results.iter().any(|result| result.check.promise == "secrets"), expected, "{overlay}");
+    }
+}
+
+#[test]
 fn every_kind_of_difference_is_found_for_its_promise() {
     let gateway = "Deployment/cordum-api-gateway";
     let container = "/spec/template/spec/containers/0";

@@ -104,7 +104,7 @@ impl<'a> Deployment<'a> {
 
     /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
-        let is_promised = move |id: &Ref| self.promises().any(|promise| promise.id.value == id.value);
+        let is_promised = move |id| self.is_promised(id);
         self.contract.security.iter().filter(move |it| it.unlisted && it.promise.as_ref().is_none_or(is_promised))
     }
 
@@ -155,7 +155,7 @@ impl<'a> Deployment<'a> {
     }
 
     /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.
-    fn is_promised(self, promise: &Ref) -> bool {
+    pub(crate) fn is_promised(self, promise: &Ref) -> bool {
         self.contract.promise(&promise.value).is_none_or(|it| exists(&it.overlays, self.overlay_name))
     }
 
