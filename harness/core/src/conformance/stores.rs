@@ -11,10 +11,6 @@ use crate::manifests::workload::Workload;
 use crate::names;
 use crate::proposal::{self, NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings};
 
-/// When Redis syncs its append-only file, and its default, which [`StoreKind::synced_within`] relies on.
-const APPEND_FSYNC: &str = "appendfsync";
-const EVERY_SECOND: &str = "everysec";
-
 /// A server setting that the contract specifies for a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting<'a> {
@@ -24,55 +20,59 @@ pub struct Setting<'a> {
     pub name: &'static str,
     pub expected: String,
     pub promise: Option<&'a Ref>,
+    /// The server's value where its configuration has none.
+    default: String,
+    /// Another value that keeps the promise.
+    stricter: Option<&'static str>,
+    /// A Redis directive that must be `yes` for the setting to have an effect.
+    enabled_by: Option<&'static str>,
 }
 
 impl Setting<'_> {
-    /// Whether a value from the server or its configuration equals the expected one.
+    /// Whether a value from the server or its configuration equals the expected one, or is stricter.
     pub fn is_met_by(&self, found: &str) -> bool {
         let same_time =
             || HumanDuration::parse(found).is_some_and(|it| Some(it) == HumanDuration::parse(&self.expected));
-        let syncs_more_often = self.name == APPEND_FSYNC && found.eq_ignore_ascii_case("always");
-        found.eq_ignore_ascii_case(&self.expected) || same_time() || syncs_more_often
-    }
-
-    /// The server's default for the setting.
-    fn server_default(&self) -> String {
-        match self.check {
-            names::APPEND_ONLY_FILE => "no".to_owned(),
-            names::NODE_TIMEOUT => NODE_TIMEOUT_MS.to_string(),
-            _ if self.name == APPEND_FSYNC => EVERY_SECOND.to_owned(),
-            _ => SYNC_INTERVAL.to_owned(),
-        }
+        let is_stricter = self.stricter.is_some_and(|value| found.eq_ignore_ascii_case(value));
+        found.eq_ignore_ascii_case(&self.expected) || same_time() || is_stricter
     }
 }
 
 /// The settings that the contract specifies for a store. A Redis with `appendOnly: false` may still write an
 /// append-only file.
 pub fn settings<'a>(deployment: Deployment<'a>, store: &'a Store) -> Vec<Setting<'a>> {
-    let durability = store.durability();
-    let setting =
-        |check, name, expected: &str| Setting { check, name, expected: expected.to_owned(), promise: durability };
+    let setting = |check, name, expected: &str, default: &str| Setting {
+        check,
+        name,
+        expected: expected.to_owned(),
+        promise: store.durability(),
+        default: default.to_owned(),
+        stricter: None,
+        enabled_by: None,
+    };
     let append_only = || {
+        // `StoreKind::synced_within` relies on this interval.
+        let sync = setting(names::SYNC_INTERVAL, "appendfsync", "everysec", "everysec");
         [
-            setting(names::APPEND_ONLY_FILE, "appendonly", "yes"),
-            setting(names::SYNC_INTERVAL, APPEND_FSYNC, EVERY_SECOND),
+            setting(names::APPEND_ONLY_FILE, "appendonly", "yes", "no"),
+            Setting { stricter: Some("always"), enabled_by: Some("appendonly"), ..sync },
         ]
     };
     match &store.kind {
         StoreKind::RedisCluster { append_only: writes_log, node_timeout_ms, .. } => {
             let failover = deployment.failover(&store.name.value).map(|failover| &failover.promise);
+            let (expected, default) = (node_timeout_ms.to_string(), NODE_TIMEOUT_MS.to_string());
             let timeout = Setting {
-                check: names::NODE_TIMEOUT,
-                name: "cluster-node-timeout",
-                expected: node_timeout_ms.to_string(),
                 promise: failover.or(store.promise.as_ref()),
+                ..setting(names::NODE_TIMEOUT, "cluster-node-timeout", &expected, &default)
             };
             writes_log.then(append_only).into_iter().flatten().chain([timeout]).collect()
         }
         StoreKind::Redis { append_only: writes_log } => writes_log.then(append_only).into_iter().flatten().collect(),
-        StoreKind::NatsJetstream { sync_interval, .. } => {
-            sync_interval.iter().map(|expected| setting(names::SYNC_INTERVAL, "sync_interval", expected)).collect()
-        }
+        StoreKind::NatsJetstream { sync_interval, .. } => sync_interval
+            .iter()
+            .map(|expected| setting(names::SYNC_INTERVAL, "sync_interval", expected, SYNC_INTERVAL))
+            .collect(),
         StoreKind::Postgres { .. } | StoreKind::Etcd => vec![],
     }
 }
@@ -89,9 +89,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
 
 fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<CheckResult> {
     let configured = Settings::of(context.manifests, found);
-    // Without an append-only file there is nothing to sync.
-    let has_log = configured.directive("appendonly").is_some_and(|value| value.eq_ignore_ascii_case("yes"));
-    let settings = settings(context.deployment, store).into_iter().filter(|it| has_log || it.name != APPEND_FSYNC);
+    let is_on = |name| configured.directive(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"));
+    let settings = settings(context.deployment, store).into_iter().filter(|it| it.enabled_by.is_none_or(is_on));
     let results = settings.filter_map(|setting| {
         let value = match store.kind {
             StoreKind::NatsJetstream { .. } => configured.sync_interval(),
@@ -99,7 +98,7 @@ fn of_store(context: &Context<'_>, store: &Store, found: &Workload<'_>) -> Vec<C
         };
         // A setting that the manifests lack may be in a Secret or a custom image.
         let value =
-            value.map(str::to_owned).or_else(|| is_known(found, &configured).then(|| setting.server_default()))?;
+            value.map(str::to_owned).or_else(|| is_known(found, &configured).then(|| setting.default.clone()))?;
         let mut comparison = Comparison::default();
         comparison.expect(setting.name, setting.is_met_by(&value), setting.expected.as_str(), value);
         context.result(setting.check, Subject::workload(found.name), setting.promise, comparison)
