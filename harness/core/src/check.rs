@@ -341,6 +341,13 @@ impl CheckResult {
         Self { outcome, ..self }
     }
 
+    /// This result when a cause outside of the deployment may explain it: unknown, with what was seen wrapped in the
+    /// finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
+    #[must_use]
+    pub fn excused(self, cause: impl FnOnce(Box<Finding>) -> Finding) -> Self {
+        Self { outcome: Outcome::Unknown, finding: cause(Box::new(self.finding)), metrics: vec![], ..self }
+    }
+
     /// The observed outcome, even if the promise is unconfirmed.
     pub fn seen_outcome(&self) -> Outcome {
         self.unconfirmed_outcome.unwrap_or(self.outcome)

@@ -4,7 +4,7 @@ use super::EVERY;
 use gauntlet_cluster::Cluster;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::history::OperationGroup;
-use gauntlet_core::{CheckResult, Finding, Outcome};
+use gauntlet_core::{CheckResult, Finding};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -36,9 +36,7 @@ impl LateRules {
         let Some(update) = self.updates.borrow().iter().copied().find(|update| explains(*update, &result)) else {
             return result;
         };
-        let finding = Finding::LateServiceRules { seen: Box::new(result.finding), us: update.to_us - update.from_us };
-        // Drop the metrics, so that other runs are not compared with them.
-        CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
+        result.excused(|seen| Finding::LateServiceRules { seen, us: update.to_us - update.from_us })
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::pressure::{Pressure, Readings};
 use gauntlet_core::finding::{Allowed, StartupCause};
-use gauntlet_core::{CheckResult, Finding, Outcome, names};
+use gauntlet_core::{CheckResult, Finding, names};
 
 /// A limit exceeded by more than this factor counts as broken, unless the pressure was extreme and sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
@@ -45,14 +45,12 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
 
 fn excused(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
     let Some(pressure) = pressure else { return result };
-    let finding = Finding::Overloaded {
-        seen: Box::new(result.finding),
+    result.excused(|seen| Finding::Overloaded {
+        seen,
         // The value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
-    };
-    // Drop the metrics, so that other runs are not compared with them.
-    CheckResult { outcome: Outcome::Unknown, finding, metrics: vec![], ..result }
+    })
 }
 
 fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
@@ -122,7 +120,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
 mod tests {
     use super::super::tests::{readings, readings_from};
     use super::*;
-    use gauntlet_core::Check;
+    use gauntlet_core::{Check, Outcome};
 
     #[test]
     fn only_a_long_start_under_extreme_pressure_is_unknown() {
