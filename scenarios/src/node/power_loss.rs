@@ -7,7 +7,7 @@
 
 use crate::volumes::own::OwnVolumes;
 use crate::workload::checks::{self, Allowance, Served};
-use crate::workload::writers::{LATE, allowed, may_lose};
+use crate::workload::writers::{SYNC_LAG, allowed, may_lose};
 use crate::workload::{Client, Histories, Writers, now_us};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_cluster::ready;
@@ -182,7 +182,7 @@ impl Cut {
     /// The window in which acknowledged writes may be lost. Nothing is acknowledged without power.
     fn excuses(self, may_lose: Duration) -> Option<TimeWindow> {
         let window =
-            TimeWindow { from_us: self.at_us.saturating_sub(micros(may_lose)), to_us: self.at_us + micros(LATE) };
+            TimeWindow { from_us: self.at_us.saturating_sub(micros(may_lose)), to_us: self.at_us + micros(SYNC_LAG) };
         (!may_lose.is_zero()).then_some(window)
     }
 }

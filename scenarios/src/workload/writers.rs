@@ -16,7 +16,7 @@ const NOTHING: Allowance = Allowance { plain_percent: 0.0, replicated: 0 };
 
 /// Allowance for sync lag: the sync interval starts when the last sync has finished, and a busy disk takes longer.
 /// Redis falls a second behind before it blocks its clients.
-pub(crate) const LATE: Duration = Duration::from_secs(1);
+pub(crate) const SYNC_LAG: Duration = Duration::from_secs(1);
 
 /// Clients of everything in the contract that keeps data.
 pub struct Writers<'a> {
@@ -187,7 +187,7 @@ fn unsynced(deployment: Deployment<'_>, client: Client<'_>, power_lost: TimeWind
 
 /// How much a store may lose if it syncs within this time after acknowledging a write.
 pub(crate) fn may_lose(synced_within: Duration) -> Duration {
-    if synced_within.is_zero() { Duration::ZERO } else { synced_within + LATE }
+    if synced_within.is_zero() { Duration::ZERO } else { synced_within + SYNC_LAG }
 }
 
 #[cfg(test)]
