@@ -1472,6 +1472,23 @@ troubleshooting:
     seen: {route-status: {ingress: cordum, status: 502}}
     promise: troubleshooting.gateway
     overlays: [local, production]
+  # The second cause of that row of the guide.
+  - symptom: CrashLoopBackOff on scheduler without Redis
+    cause:
+      kind: Deployment
+      name: cordum-scheduler
+      namespace: cordum
+      spec:
+        template:
+          spec:
+            containers:
+              - name: scheduler
+                env:
+                  - {name: REDIS_URL, value: "redis://no-such-service:6379"}
+                  - {name: REDIS_CLUSTER_ADDRESSES, value: ""}
+    seen: {status: CrashLoopBackOff}
+    promise: troubleshooting.scheduler
+    overlays: [base, local, production]
   # The real symptom (finding 50).
   - symptom: Ingress 503 errors
     cause: *gateway-not-ready
