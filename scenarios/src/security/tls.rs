@@ -1,8 +1,8 @@
 //! `security.tls`: a store with client certificates must refuse all other clients. Each of its pods is probed without
 //! TLS, without a certificate, with a certificate of another authority and with an expired one, on the client port and
 //! on the port between members. A probe with the right certificate is the control: unless it is answered, refusals
-//! prove nothing. The server's certificate must also cover the names that clients use for the pod, and be
-//! valid for as long as promised.
+//! prove nothing. The server's certificate must also cover the names that clients and peers use for the
+//! pod, and be valid for as long as promised.
 //!
 //! - `dialled`: the host names that pods use for a store
 //! - `questions`: which credentials are tried on which port
@@ -28,7 +28,7 @@ use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use questions::{Question, encrypted_ports, questions};
+use questions::{Question, encrypted_ports, of_routes, questions};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -120,7 +120,8 @@ async fn look_at(ctx: &ScenarioContext, promised: Promised<'_>, pods: Vec<Arc<Po
     let mut asking = Vec::new();
     for pod in &pods {
         let dialled = dialled::names(ctx.deployed_objects(), pod, promised.store.port.value);
-        for question in questions(promised, pod, &dialled, clients.have_expired()) {
+        let routes = of_routes(promised, pod, ctx.deployed_objects());
+        for question in questions(promised, pod, &dialled, clients.have_expired()).into_iter().chain(routes) {
             asking.push(ask(ctx, &clients, &free, pod, question));
         }
     }

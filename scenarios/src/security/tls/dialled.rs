@@ -1,34 +1,30 @@
-//! The host names in TLS URLs of the containers' environment that lead to a pod of a store. Pure.
+//! The host names that lead to a pod of a store: in TLS URLs of the containers' environment, and in the routes of NATS.
+//! Pure.
 
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// URL schemes with which clients of Redis and NATS use TLS.
 const SCHEMES: [&str; 5] = ["rediss", "redis+tls", "valkeys", "tls", "nats+tls"];
+
+/// URL schemes of the routes between NATS servers. The `tls` block of `cluster` decides whether they are encrypted.
+const ROUTE_SCHEMES: [&str; 3] = ["nats", "nats-route", "tls"];
 
 /// The host names that pods of the manifests dial over TLS, and that a Service routes to this port of the pod.
 pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
     let manifests = Manifests::of(&all);
     let Some(server) = Workload::of_pod(&pod) else { return vec![] };
-    let forwards = |service: &Manifest, from: u16| {
-        list(&service.object["spec"], "ports").any(|entry| {
-            let target = entry.get("targetPort").unwrap_or(&entry["port"]);
-            entry["port"] == from && server.port(target) == Some(port)
-        })
-    };
     let mut names = Vec::new();
     for client in all.iter().filter_map(|manifest| Workload::of(manifest).or_else(|| Workload::of_pod(manifest))) {
         let environments = client.all_containers().map(|container| manifests.environment(client.namespace, container));
         let values: Vec<String> =
             environments.filter(|it| !overrides_name(it)).flat_map(BTreeMap::into_values).collect();
-        for (host, from) in values.iter().flat_map(|value| addresses(value)) {
-            let named = service_of(host, server.name, client.namespace);
-            let is_named = |service: &Manifest| named == Some((service.name(), service.namespace()));
-            if manifests.services(&server).any(|service| is_named(service) && forwards(service, from.unwrap_or(port))) {
+        for (host, from) in values.iter().flat_map(|value| addresses(value, &SCHEMES)) {
+            if leads_to(&manifests, client.namespace, (host, from.unwrap_or(port)), (&server, port)) {
                 names.push(host.to_owned());
             }
         }
@@ -36,18 +32,54 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
     names
 }
 
+/// The host names by which the routes of a NATS server lead to this port of its own pod. Its peers are taken to have the
+/// same commands and ConfigMaps.
+pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
+    let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
+    let manifests = Manifests::of(&all);
+    let Some(server) = Workload::of_pod(&pod) else { return BTreeSet::new() };
+    let (needs, commands) = (server.needs(), server.commands());
+    let is_used = |map: &&Manifest| {
+        map.namespace() == server.namespace && needs.iter().any(|it| (it.kind, it.name) == ("ConfigMap", map.name()))
+    };
+    let maps = manifests.of_kind("ConfigMap").filter(is_used).filter_map(|map| map.object["data"].as_object());
+    let texts = maps.flat_map(|data| data.values().filter_map(Value::as_str)).chain([commands.as_str()]);
+    let lines = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
+    // Without a port, a URL may be one for clients.
+    let urls = lines.flat_map(|line| addresses(line, &ROUTE_SCHEMES)).filter_map(|(host, from)| Some((host, from?)));
+    let own = urls.filter(|url| leads_to(&manifests, server.namespace, *url, (&server, port)));
+    own.map(|(host, _)| host.to_owned()).collect()
+}
+
+/// Whether a Service routes a host and port, dialled in `namespace`, to this port of the server's pod.
+fn leads_to(
+    manifests: &Manifests<'_>,
+    namespace: &str,
+    (host, from): (&str, u16),
+    (server, port): (&Workload<'_>, u16),
+) -> bool {
+    let forwards = |entry: &Value| {
+        let target = entry.get("targetPort").unwrap_or(&entry["port"]);
+        entry["port"] == from && server.port(target) == Some(port)
+    };
+    let named = service_of(host, server.name, namespace);
+    manifests.services(server).any(|service| {
+        named == Some((service.name(), service.namespace())) && list(&service.object["spec"], "ports").any(forwards)
+    })
+}
+
 /// Whether a variable such as `REDIS_TLS_SERVER_NAME` may make the client verify another name than the one it dials.
 fn overrides_name(variables: &BTreeMap<String, String>) -> bool {
     variables.iter().any(|(name, value)| !value.is_empty() && name.replace('_', "").ends_with("TLSSERVERNAME"))
 }
 
-/// The host and port of each TLS URL in a value. Those with variable references are left out.
-fn addresses(value: &str) -> Vec<(&str, Option<u16>)> {
-    let words = value.split(|c: char| c.is_whitespace() || ",;\"'".contains(c));
-    words.filter_map(address).collect()
+/// The host and port of each URL with one of these schemes in a value. Those with variable references are left out.
+fn addresses<'a>(value: &'a str, schemes: &[&str]) -> Vec<(&'a str, Option<u16>)> {
+    let words = value.split(|c: char| c.is_whitespace() || ",;\"'[]".contains(c));
+    words.filter_map(|word| address(word, schemes)).collect()
 }
 
-fn address(word: &str) -> Option<(&str, Option<u16>)> {
+fn address<'a>(word: &'a str, schemes: &[&str]) -> Option<(&'a str, Option<u16>)> {
     let (before, rest) = word.split_once("://")?;
     let scheme = before.rsplit('=').next()?;
     let address = rest.split(['/', '?']).next()?.rsplit('@').next()?;
@@ -56,7 +88,7 @@ fn address(word: &str) -> Option<(&str, Option<u16>)> {
         None => (address, None),
     };
     let is_literal = host.chars().all(|c| c.is_ascii_alphanumeric() || ".-".contains(c));
-    (SCHEMES.contains(&scheme) && is_literal).then_some((host, port))
+    (schemes.contains(&scheme) && is_literal).then_some((host, port))
 }
 
 /// The name and namespace of the Service that a host name means to a client in `namespace`. The name of the pod may
@@ -114,6 +146,26 @@ mod tests {
         ] {
             let container = json!({"env": [{"name": "URL", "value": url}]});
             assert_eq!(dialled(namespace, &container).join(" "), expected, "{namespace} {url}");
+        }
+    }
+
+    #[test]
+    fn only_routes_to_the_peer_port_of_the_pod_count() {
+        let service = json!({"selector": {"app": "mq-0"}, "ports": [{"port": 4222}, {"port": 6222}]});
+        for (map, file, args, expected) in [
+            ("used", "routes = [nats://mq-0.mq:6222, nats://mq-1.mq:6222]", "", "mq-0.mq"),
+            ("used", "", "--routes=nats-route://me:secret@mq.shop.svc:6222", "mq.shop.svc"),
+            ("used", "# nats://mq:6222\nnats://mq:4222 nats://mq", "", ""),
+            ("other", "nats://mq:6222", "", ""),
+        ] {
+            let objects = [
+                object("Service", "shop", "mq", "spec", &service),
+                object("ConfigMap", "shop", map, "data", &json!({"nats.conf": file})),
+            ];
+            let volumes = json!([{"name": "conf", "configMap": {"name": "used"}}]);
+            let spec = json!({"containers": [{"name": "mq", "args": [args]}], "volumes": volumes});
+            let pod: Pod = from_value(object("Pod", "shop", "mq-0", "spec", &spec)).unwrap();
+            assert_eq!(Vec::from_iter(routes(&objects, &pod, 6222)).join(" "), expected, "{file} {args}");
         }
     }
 

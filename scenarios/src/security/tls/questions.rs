@@ -1,10 +1,11 @@
 //! Which TLS clients probe a pod of a store with mutual TLS, and on which ports.
 
-use super::Promised;
+use super::{Promised, dialled};
 use gauntlet_cluster::mutual_tls::{Credentials, Protocol};
 use gauntlet_core::contract::store::StoreKind;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use serde_json::Value;
 
 /// Offset of the Redis Cluster bus port from the client port, unless `cluster-port` is set.
 const REDIS_BUS: u16 = 10_000;
@@ -63,6 +64,14 @@ pub(super) fn questions(promised: Promised<'_>, pod: &Pod, dialled: &[String], h
         name: None,
     }));
     questions
+}
+
+/// One probe for each name by which the peers of a NATS server dial it. Redis nodes verify no names on their bus.
+pub(super) fn of_routes(promised: Promised<'_>, pod: &Pod, objects: &[Value]) -> Vec<Question> {
+    let Some((port, protocol @ Protocol::NatsRoute)) = peer_port(promised, pod) else { return vec![] };
+    let credentials = Credentials::RightCertificate;
+    let question = |name| Question { port, protocol, credentials, is_promised: true, name: Some(name) };
+    dialled::routes(objects, pod, port).into_iter().map(question).collect()
 }
 
 /// The ports with mutual TLS: the one for clients, and the one between members.
