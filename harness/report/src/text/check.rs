@@ -259,8 +259,9 @@ pub(super) fn after(situation: &Situation) -> String {
 }
 
 /// The hint for requests that may have been routed to terminated pods.
-const LEFT_TOO_EARLY: &str = "\nhint: requests failed only in short bursts, as when a Service still routes to a terminated pod; \
-                              add a preStop hook that sleeps for a few seconds (on an embedded cluster --ideal shows whether that is the cause)";
+const LEFT_TOO_EARLY: &str = "\nhint: requests failed only in short bursts, as when a Service still routes to a terminated pod: \
+                              kube-proxy updates its rules about a second late. Add a preStop hook that sleeps for a few seconds \
+                              (an embedded cluster simulates that delay, and --ideal shows whether it is the cause)";
 
 /// Describes what a check observed, with numbers.
 pub fn detail(result: &CheckResult) -> String {
