@@ -152,6 +152,7 @@ names! {
     NODE_TIMEOUT = "node-timeout",
     NODES = "nodes",
     QUOTA = "quota",
+    QUOTA_AT_MAXIMUM = "quota-at-maximum",
     REPLICAS = "replicas",
     SCRAPED = "scraped",
     SECRET = "secret",

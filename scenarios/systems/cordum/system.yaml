@@ -915,6 +915,15 @@ accepted:
     overlays: [production]
     reason: the quota of CPU has no room for the autoscalers' maximum (finding 18)
     link: FINDINGS.md#finding-18
+  - &quota-is-too-small
+    promise: scaling
+    check: deployment.conformance/quota-at-maximum
+    subject: limits.cpu of cordum-quota
+    overlays: [production]
+    reason: the quotas of CPU limits and of memory have no room for the autoscalers' maximum (finding 18)
+    link: FINDINGS.md#finding-18
+  - {<<: *quota-is-too-small, subject: limits.memory of cordum-quota}
+  - {<<: *quota-is-too-small, subject: requests.memory of cordum-quota}
   - &redis-has-moved
     promise: redis.quorum
     check: drain.quorum/unavailability

@@ -742,6 +742,18 @@ accepted:
     overlays: [production, printed]
     reason: the quota of CPU has no room for ten Zeus (finding 8)
     link: FINDINGS.md#finding-8
+  - promise: scaling
+    check: deployment.conformance/quota-at-maximum
+    subject: limits.cpu of kosmos-core-quota
+    overlays: [production, printed]
+    reason: the quota of CPU has no room for ten Zeus (finding 8)
+    link: FINDINGS.md#finding-8
+  - promise: scaling
+    check: deployment.conformance/quota-at-maximum
+    subject: limits.memory of kosmos-core-quota
+    overlays: [production, printed]
+    reason: the quota of memory has no room for ten Zeus (finding 8)
+    link: FINDINGS.md#finding-8
 
 autoscalers:
   - workload: zeus-orchestrator

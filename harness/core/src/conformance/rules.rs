@@ -5,7 +5,7 @@ use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::contract::workload::Resources;
 use crate::finding::PropertyValue;
-use crate::lint::default_of;
+use crate::lint::{default_of, wanted_at_maximum};
 use crate::manifests::list;
 use crate::names;
 use crate::proposal::pods;
@@ -29,7 +29,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let subject = Subject::object(&limits.namespace.value);
         context.result(names::DEFAULT_LIMITS, subject, limits.promise.as_ref(), of_limits(context, limits))
     });
-    budgets.chain(autoscalers).chain(quotas).chain(limits).collect()
+    let room = deployment.quotas().flat_map(|quota| at_maximum(context, quota));
+    budgets.chain(autoscalers).chain(quotas).chain(room).chain(limits).collect()
 }
 
 fn of_budget(context: &Context<'_>, promised: &Budget) -> Comparison {
@@ -99,6 +100,27 @@ fn of_quota(context: &Context<'_>, promised: &Quota) -> Comparison {
         comparison.quantity(resource, amount, &found["spec"]["hard"][resource]);
     }
     comparison
+}
+
+/// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
+/// resource, under the promise of the first such autoscaler. A quota with scopes counts only some pods, and has none.
+fn at_maximum(context: &Context<'_>, promised: &Quota) -> Vec<CheckResult> {
+    let (deployment, namespace, name) = (context.deployment, promised.namespace.as_str(), promised.name.as_str());
+    let is_here = |scaler: &&Autoscaler| {
+        deployment.workload(scaler.workload.as_str()).is_some_and(|workload| workload.namespace.value == namespace)
+    };
+    let promise = deployment.autoscalers().filter(is_here).find_map(|scaler| scaler.promise.as_ref());
+    let spec = context.object("ResourceQuota", namespace, name).map(|quota| &quota["spec"]);
+    let spec = spec.filter(|spec| spec["scopes"].is_null() && spec["scopeSelector"].is_null());
+    let hard = spec.and_then(|spec| spec["hard"].as_object()).into_iter().flatten();
+    let results = hard.filter_map(|(counted, allowed)| {
+        let (wanted, fits) = wanted_at_maximum(context.manifests, namespace, counted, allowed)?;
+        let allowed = allowed.as_str().map_or_else(|| allowed.to_string(), str::to_owned);
+        let mut comparison = Comparison::default();
+        comparison.expect("use at the autoscalers' maximum", fits, format!("<= {allowed}"), wanted);
+        context.result(names::QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise, comparison)
+    });
+    results.collect()
 }
 
 /// Compares the `resources` that admission gave a container without any with the promised defaults.

@@ -1,6 +1,7 @@
 //! Tests of each compared property, held and broken.
 
 use super::*;
+use crate::contract::accepted::counted;
 use crate::{Contract, Outcome, yaml};
 use serde_json::json;
 
@@ -10,12 +11,18 @@ fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
 
-/// Promise, check and subject of everything that is not as promised, with the first difference.
+/// Promise, check and subject of everything that is not as promised and not accepted, with the first difference.
 fn broken(objects: &[Value]) -> Vec<String> {
+    with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted].contains(&outcome))
+}
+
+fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {
     let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
-    let results = check("deployment.conformance", contract.deployment(None).unwrap(), objects);
-    let broken = results.iter().filter(|result| result.outcome != Outcome::Held).map(|result| {
+    let deployment = contract.deployment(None).unwrap();
+    let (accepted, _) = deployment.accepted("2026-01-01");
+    let results = check("deployment.conformance", deployment, objects).into_iter().map(|it| counted(&accepted, it));
+    let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Finding::Conformance { differences, .. } = &result.finding else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
         let Some(subject) = result.check.subject.as_ref().and_then(Subject::name) else { panic!("{result:?}") };
@@ -28,6 +35,24 @@ fn broken(objects: &[Value]) -> Vec<String> {
 #[test]
 fn the_production_overlay_of_cordum_is_as_its_document_says() {
     assert_eq!(broken(&objects()), [""; 0]);
+}
+
+#[test]
+fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
+    let exceeded = |counted: &str, wanted: &str, allowed: &str| {
+        format!(
+            "scaling quota-at-maximum {counted} of cordum-quota: use at the autoscalers' maximum is {wanted}, promised <= {allowed}"
+        )
+    };
+    let accepted = with_outcome(&objects(), |outcome| outcome == Outcome::Accepted);
+    assert_eq!(
+        accepted,
+        [
+            exceeded("limits.cpu", "27.75", "16"),
+            exceeded("limits.memory", "26.25Gi", "16Gi"),
+            exceeded("requests.memory", "8.38Gi", "8Gi")
+        ]
+    );
 }
 
 #[test]
@@ -123,6 +148,12 @@ fn every_kind_of_difference_is_found_for_its_promise() {
             "/spec/hard/pods",
             json!("500"),
             "quota quota cordum-quota: pods is 500, promised 50",
+        ),
+        (
+            "ResourceQuota/cordum-quota",
+            "/spec/hard/pods",
+            json!("30"),
+            "scaling quota-at-maximum pods of cordum-quota: use at the autoscalers' maximum is",
         ),
         (
             "PodDisruptionBudget/cordum-scheduler",

@@ -5,11 +5,13 @@ use super::{Lint, MistakeKind, Problem};
 use crate::conformance::quantity;
 use crate::expectation::{Expectation, RESTARTS, STARTS};
 use crate::manifests::workload::Workload;
-use crate::manifests::{Manifest, list};
+use crate::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
 
 /// Sums of fractions are not exact.
 const ROUNDING: f64 = 1.000_001;
+
+const GIBIBYTE: f64 = 1024.0 * 1024.0 * 1024.0;
 
 impl<'a> Lint<'a, '_> {
     /// Containers that omit a resource that a quota counts, and pods that exceed the quota: alone, while a job runs, or
@@ -70,12 +72,15 @@ impl<'a> Lint<'a, '_> {
 
     /// The total of a counted resource that the long-running pods of a namespace need.
     fn wanted(&self, namespace: &str, counted: &str) -> Option<f64> {
+        self.wanted_with(namespace, counted, Workload::initial_replicas)
+    }
+
+    /// As [`Self::wanted`], with so many `replicas` of each workload.
+    fn wanted_with(&self, namespace: &str, counted: &str, replicas: impl Fn(&Workload<'a>) -> u64) -> Option<f64> {
         let workloads = self.manifests.workloads.iter().filter(|it| it.namespace == namespace && it.is_serving());
         // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
-        workloads
-            .map(|workload| Some(self.wanted_by_pod(workload, counted)? * workload.initial_replicas() as f64))
-            .sum()
+        workloads.map(|workload| Some(self.wanted_by_pod(workload, counted)? * replicas(workload) as f64)).sum()
     }
 
     /// The Job or CronJob whose pod needs the most of a counted resource, with that amount. Room for one pod is enough,
@@ -132,6 +137,25 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
+/// What the long-running pods of a namespace need of a counted resource while every autoscaler is at its maximum, and
+/// whether that is at most `allowed`. `None` if the manifests do not determine it.
+pub(crate) fn wanted_at_maximum(
+    manifests: &Manifests<'_>,
+    namespace: &str,
+    counted: &str,
+    allowed: &Value,
+) -> Option<(String, bool)> {
+    let replicas = |workload: &Workload<'_>| {
+        let scalers = manifests.of_kind("HorizontalPodAutoscaler").filter(|it| it.namespace() == namespace);
+        let is_its = |target: &Value| target["kind"] == workload.kind && target["name"] == workload.name;
+        let spec = scalers.map(|it| &it.object["spec"]).find(|spec| is_its(&spec["scaleTargetRef"]));
+        spec.and_then(|spec| spec["maxReplicas"].as_u64()).unwrap_or_else(|| workload.initial_replicas())
+    };
+    let wanted = Lint::of(manifests).wanted_with(namespace, counted, replicas)?;
+    let text = if counted.ends_with("memory") { rounded(wanted / GIBIBYTE) + "Gi" } else { rounded(wanted) };
+    Some((text, wanted <= amount(allowed)? * ROUNDING))
+}
+
 /// Whether a rolling update must create a pod before it may stop one.
 fn needs_surge(workload: &Workload<'_>) -> bool {
     let replicas = workload.initial_replicas();
@@ -177,7 +201,6 @@ fn stated(container: &Value, of: &str, resource: &str) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::manifests::Manifests;
     use serde_json::json;
 
     /// What is reported for a quota of 4 CPUs, a default limit of 1, a Deployment without limits and two equal Jobs.
