@@ -71,7 +71,8 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
             let current = status.observed_generation >= object.metadata.generation;
             let wanted = object.spec.as_ref()?.replicas.unwrap_or(1);
             let ready = status.ready_replicas.unwrap_or(0).min(status.updated_replicas.unwrap_or(0));
-            (current && status.replicas.unwrap_or(0) == wanted).then_some((ready, wanted)).or(Some((0, wanted)))
+            // With surplus pods a rollout is under way, and the status does not say whose pods are the ready ones.
+            Some((if current && status.replicas.unwrap_or(0) <= wanted { ready } else { 0 }, wanted))
         }
         "StatefulSet" => {
             let object = find(&snapshot.stateful_sets, place)?;
@@ -123,6 +124,7 @@ fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
     if problems.is_empty() {
         problems = workload.pods(snapshot).filter_map(|pod| pod_problem(pod)).collect();
     }
+    problems.extend(workload.replica_failure(snapshot));
     problems.truncate(3);
     let detail = if problems.is_empty() { String::new() } else { format!(" ({})", problems.join("; ")) };
     if workload.kind == "Job" {
@@ -288,6 +290,15 @@ mod tests {
         assert_eq!(lack_of_gateway(deployment_of("cordum-api-gateway", 2, 2, 2)), None);
         let half = lack_of_gateway(deployment_of("cordum-api-gateway", 2, 1, 2));
         assert_eq!(half.as_deref(), Some("deployment cordum-api-gateway 1/2 ready"));
+    }
+
+    #[test]
+    fn a_deployment_that_lacks_pods_names_the_ready_ones_and_the_refusal() {
+        let mut object = deployment_of("cordum-api-gateway", 2, 2, 2);
+        object["spec"]["replicas"] = 7.into();
+        object["status"]["conditions"] = json!([{"type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "message": "exceeded quota"}]);
+        let expected = "deployment cordum-api-gateway 2/7 ready (exceeded quota)";
+        assert_eq!(lack_of_gateway(object).as_deref(), Some(expected));
     }
 
     #[test]

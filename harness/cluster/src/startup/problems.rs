@@ -146,15 +146,19 @@ impl Workload {
 
     /// Describes how many pods are ready and why others are not; `None` if the workload is up.
     pub fn shortfall(&self, snapshot: &Snapshot) -> Option<String> {
-        let refused = match self.refusal(snapshot) {
-            Some(StartupCause::PodsRefused { message }) => Some(message),
-            _ => None,
-        };
-        let why = refused.or_else(|| self.pods(snapshot).find_map(|pod| pod_problem(pod)));
+        let why = self.replica_failure(snapshot).or_else(|| self.pods(snapshot).find_map(|pod| pod_problem(pod)));
         let why = why.map_or(String::new(), |why| format!(": {why}"));
         let ready = self.pods(snapshot).filter(|pod| is_ready(pod)).count();
         let wanted = self.counts(snapshot).map_or(0, |(_, wanted)| wanted);
         self.is_unready(snapshot).then(|| format!("{ready} of {wanted} pods are ready{why}"))
+    }
+
+    /// The API server's message if it refuses the workload's pods.
+    pub(crate) fn replica_failure(&self, snapshot: &Snapshot) -> Option<String> {
+        match self.refusal(snapshot)? {
+            StartupCause::PodsRefused { message } => Some(message),
+            _ => None,
+        }
     }
 
     fn progress(&self, snapshot: &Snapshot) -> String {
