@@ -124,8 +124,8 @@ fn lacking_workload(workload: &Workload, snapshot: &Snapshot) -> String {
     if problems.is_empty() {
         problems = workload.pods(snapshot).filter_map(|pod| pod_problem(pod)).collect();
     }
-    problems.extend(workload.replica_failure(snapshot));
     problems.truncate(3);
+    problems.extend(workload.replica_failure(snapshot));
     let detail = if problems.is_empty() { String::new() } else { format!(" ({})", problems.join("; ")) };
     if workload.kind == "Job" {
         return format!("{name} not complete{detail}");
