@@ -18,7 +18,7 @@ pub use autoscalers::unreachable;
 pub use hook::{Sleep, sleep};
 pub use kind::{LimitedUse, MistakeKind, Reference};
 pub use nginx::{credentials, refused_path};
-pub(crate) use quotas::{amount, default_of, wanted_at_maximum};
+pub(crate) use quotas::{RoomAtMaximum, amount, default_of, room_at_maximum};
 
 use crate::expectation::{ACCEPTED, DRAINS, Expectation, REFERS, SERVES, STARTS};
 use crate::manifests::autoscaler::KEDA;

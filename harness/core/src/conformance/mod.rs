@@ -85,11 +85,15 @@ impl<'a> Context<'a> {
         found.map(|manifest| &manifest.object)
     }
 
-    /// Converts an object's comparison to a check result. `None` if the contract names no promise of this overlay.
-    fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
+    /// A check of the manifests. `None` if the contract names no promise of this overlay.
+    fn check(&self, name: &str, subject: Subject, promise: Option<&Ref>) -> Option<Check> {
         let promise = promise.filter(|promise| self.deployment.is_promised(promise))?;
-        let check = Check::new(self.scenario, name, promise.as_str());
-        Some(compared.result(&check.about(subject).when(Situation::NoFault)))
+        Some(Check::new(self.scenario, name, promise.as_str()).about(subject).when(Situation::NoFault))
+    }
+
+    /// Converts an object's comparison to the result of [`Self::check`].
+    fn result(&self, name: &str, subject: Subject, promise: Option<&Ref>, compared: Comparison) -> Option<CheckResult> {
+        Some(compared.result(&self.check(name, subject, promise)?))
     }
 }
 

@@ -4,8 +4,8 @@ use super::{Comparison, Context};
 use crate::check::{Check, CheckResult, Subject};
 use crate::contract::policy::{Autoscaler, Budget, Disruption, Limits, Quota};
 use crate::contract::workload::Resources;
-use crate::finding::PropertyValue;
-use crate::lint::{default_of, wanted_at_maximum};
+use crate::finding::{Finding, NotObserved, PropertyValue};
+use crate::lint::{RoomAtMaximum, default_of, room_at_maximum};
 use crate::manifests::list;
 use crate::names;
 use crate::proposal::pods;
@@ -103,22 +103,23 @@ fn of_quota(context: &Context<'_>, promised: &Quota) -> Comparison {
 }
 
 /// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
-/// resource, under the promise of the first such autoscaler. A quota with scopes counts only some pods, and has none.
+/// resource, under the promise of the first such autoscaler.
 fn at_maximum(context: &Context<'_>, promised: &Quota) -> Vec<CheckResult> {
     let (deployment, namespace, name) = (context.deployment, promised.namespace.as_str(), promised.name.as_str());
     let is_here = |scaler: &&Autoscaler| {
         deployment.workload(scaler.workload.as_str()).is_some_and(|workload| workload.namespace.value == namespace)
     };
     let promise = deployment.autoscalers().filter(is_here).find_map(|scaler| scaler.promise.as_ref());
-    let spec = context.object("ResourceQuota", namespace, name).map(|quota| &quota["spec"]);
-    let spec = spec.filter(|spec| spec["scopes"].is_null() && spec["scopeSelector"].is_null());
-    let hard = spec.and_then(|spec| spec["hard"].as_object()).into_iter().flatten();
-    let results = hard.filter_map(|(counted, allowed)| {
-        let (wanted, fits) = wanted_at_maximum(context.manifests, namespace, counted, allowed)?;
-        let allowed = allowed.as_str().map_or_else(|| allowed.to_string(), str::to_owned);
+    let quota = context.manifests.of_kind("ResourceQuota").find(|it| (it.namespace(), it.name()) == (namespace, name));
+    let rooms = quota.into_iter().flat_map(|quota| room_at_maximum(context.manifests, quota));
+    let results = rooms.filter_map(|(counted, room)| {
+        let check = context.check(names::QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
+        let RoomAtMaximum::Known { fits, wanted, allowed } = room else {
+            return Some(check.not_judged(Finding::not_observed(NotObserved::QuotaUseUnknown)));
+        };
         let mut comparison = Comparison::default();
         comparison.expect("use at the autoscalers' maximum", fits, format!("<= {allowed}"), wanted);
-        context.result(names::QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise, comparison)
+        Some(comparison.result(&check))
     });
     results.collect()
 }

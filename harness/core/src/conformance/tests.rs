@@ -13,7 +13,7 @@ fn objects() -> Vec<Value> {
 
 /// Promise, check and subject of everything that is not as promised and not accepted, with the first difference.
 fn broken(objects: &[Value]) -> Vec<String> {
-    with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted].contains(&outcome))
+    with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted, Outcome::NotJudged].contains(&outcome))
 }
 
 fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {

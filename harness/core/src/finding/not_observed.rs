@@ -94,6 +94,8 @@ pub enum NotObserved {
     OtherFolderApplied { path: String },
     /// CPU load cannot make the autoscaler add pods.
     NotScaledByLoad,
+    /// The manifests do not determine how much of a quota the pods use.
+    QuotaUseUnknown,
     /// There is no claim to test with.
     NoClaim,
     /// The cluster has one node, and the check needs two.

@@ -127,8 +127,7 @@ fn without_requests(workload: &Workload<'_>, spec: &Value) -> Vec<Problem> {
             let amounts = &container["resources"];
             amounts["requests"][resource].is_null() && amounts["limits"][resource].is_null()
         };
-        let sidecars = list(workload.spec(), "initContainers").filter(|it| it["restartPolicy"] == "Always");
-        let container = workload.containers().chain(sidecars).find(requests_none)?["name"].as_str()?;
+        let container = workload.containers_and_sidecars().find(requests_none)?["name"].as_str()?;
         let (resource, container) = (resource.to_owned(), container.to_owned());
         Some(Problem::new(format!("{container} {resource}"), MistakeKind::NoRequest { resource, container }))
     });

@@ -4,6 +4,7 @@
 use super::{Lint, MistakeKind, Problem};
 use crate::conformance::quantity;
 use crate::expectation::{Expectation, RESTARTS, STARTS};
+use crate::manifests::autoscaler::scaling;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list};
 use serde_json::Value;
@@ -19,7 +20,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let (namespace, spec) = (quota.namespace(), &quota.object["spec"]);
         let has_defaults = self.manifests.of_kind("LimitRange").any(|limits| limits.namespace() == namespace);
-        if !spec["scopes"].is_null() || !spec["scopeSelector"].is_null() {
+        if has_scopes(spec) {
             return vec![];
         }
         let containers = || {
@@ -102,10 +103,10 @@ impl<'a> Lint<'a, '_> {
             items.filter_map(|item| amount(default_of(item, of, resource)?)).min_by(f64::total_cmp)
         };
         match (of, resource) {
-            (_, "pods") => Some(1.0),
+            (_, "pods" | "count/pods") => Some(1.0),
             ("requests" | "limits", "cpu" | "memory") => {
                 let default: Option<f64> = default();
-                workload.containers().map(|it| stated(it, of, resource).or(default)).sum()
+                workload.containers_and_sidecars().map(|it| stated(it, of, resource).or(default)).sum()
             }
             _ => None,
         }
@@ -137,23 +138,42 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// What the long-running pods of a namespace need of a counted resource while every autoscaler is at its maximum, and
-/// whether that is at most `allowed`. `None` if the manifests do not determine it.
-pub(crate) fn wanted_at_maximum(
-    manifests: &Manifests<'_>,
-    namespace: &str,
-    counted: &str,
-    allowed: &Value,
-) -> Option<(String, bool)> {
+/// Whether a quota's limit for one resource holds the long-running pods while every autoscaler is at its maximum.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum RoomAtMaximum {
+    /// The amounts are written as in manifests.
+    Known { fits: bool, wanted: String, allowed: String },
+    /// The quota has scopes, a container has neither an amount nor a default, or a DaemonSet has a pod on every node.
+    Unknown,
+}
+
+/// One entry for each resource of pods that the quota counts: their number, CPU and memory.
+pub(crate) fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Vec<(&'a str, RoomAtMaximum)> {
+    let (namespace, spec, lint) = (quota.namespace(), &quota.object["spec"], Lint::of(manifests));
     let replicas = |workload: &Workload<'_>| {
-        let scalers = manifests.of_kind("HorizontalPodAutoscaler").filter(|it| it.namespace() == namespace);
-        let is_its = |target: &Value| target["kind"] == workload.kind && target["name"] == workload.name;
-        let spec = scalers.map(|it| &it.object["spec"]).find(|spec| is_its(&spec["scaleTargetRef"]));
-        spec.and_then(|spec| spec["maxReplicas"].as_u64()).unwrap_or_else(|| workload.initial_replicas())
+        let scaler = manifests.all.iter().find(|scaler| workload.is_scaled_by(scaler));
+        let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
+        most.unwrap_or_else(|| workload.initial_replicas())
     };
-    let wanted = Lint::of(manifests).wanted_with(namespace, counted, replicas)?;
-    let text = if counted.ends_with("memory") { rounded(wanted / GIBIBYTE) + "Gi" } else { rounded(wanted) };
-    Some((text, wanted <= amount(allowed)? * ROUNDING))
+    let has_daemon_set = manifests.workloads.iter().any(|it| it.namespace == namespace && it.kind == "DaemonSet");
+    let room = |counted: &str, allowed: &Value| {
+        let wanted = lint.wanted_with(namespace, counted, replicas).filter(|_| !has_scopes(spec))?;
+        let fits = wanted <= amount(allowed)? * ROUNDING;
+        let wanted = if counted.ends_with("memory") { rounded(wanted / GIBIBYTE) + "Gi" } else { rounded(wanted) };
+        (!(fits && has_daemon_set)).then(|| RoomAtMaximum::Known { fits, wanted, allowed: plain(allowed) })
+    };
+    let is_of_pods = |counted: &str| {
+        let resource = ["requests.", "limits.", "count/"].iter().find_map(|prefix| counted.strip_prefix(prefix));
+        ["pods", "cpu", "memory"].contains(&resource.unwrap_or(counted))
+    };
+    let hard = spec["hard"].as_object().into_iter().flatten().filter(|(counted, _)| is_of_pods(counted));
+    hard.map(|(counted, allowed)| (counted.as_str(), room(counted, allowed).unwrap_or(RoomAtMaximum::Unknown)))
+        .collect()
+}
+
+/// Whether a quota counts only some of the pods of its namespace.
+fn has_scopes(spec: &Value) -> bool {
+    !spec["scopes"].is_null() || !spec["scopeSelector"].is_null()
 }
 
 /// Whether a rolling update must create a pod before it may stop one.
@@ -249,6 +269,40 @@ mod tests {
             let manifests = Manifests::of(&all);
             let broken: Vec<&str> = Lint::of(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
             assert_eq!(broken, Vec::from_iter(is_blocked.then_some(RESTARTS.id)), "{replicas} {pods} {strategy}");
+        }
+    }
+
+    #[test]
+    fn the_maximum_counts_sidecars_and_keda_and_is_unknown_where_the_manifests_do_not_determine_it() {
+        let object = |kind: &str, spec: Value| json!({"kind": kind, "metadata": {"name": "web"}, "spec": spec});
+        let container = json!({"name": "web", "resources": {"limits": {"cpu": "1"}}});
+        let template = |spec: Value| json!({"template": {"metadata": {"labels": {"app": "web"}}, "spec": spec}});
+        let (mut sidecar, pod) = (container.clone(), json!({"containers": [container]}));
+        sidecar["restartPolicy"] = "Always".into();
+        let target = json!({"kind": "Deployment", "name": "web"});
+        let scaler =
+            |most: u64| object("HorizontalPodAutoscaler", json!({"scaleTargetRef": target, "maxReplicas": most}));
+        let mut keda = object("ScaledObject", json!({"scaleTargetRef": target, "maxReplicaCount": 5}));
+        keda["apiVersion"] = "keda.sh/v1alpha1".into();
+        let mut daemon_set = object("DaemonSet", template(pod.clone()));
+        daemon_set["metadata"]["name"] = "agent".into();
+        daemon_set["spec"]["template"]["metadata"]["labels"]["app"] = "agent".into();
+        let with_init = |init: &Value| json!({"containers": [container], "initContainers": [init]});
+        let known = |fits, wanted: &str| RoomAtMaximum::Known { fits, wanted: wanted.into(), allowed: "4".into() };
+        for (case, pod, others, scopes, expected) in [
+            ("full", pod.clone(), vec![scaler(4)], None, known(true, "4")),
+            ("init container", with_init(&container), vec![scaler(4)], None, known(true, "4")),
+            ("sidecar", with_init(&sidecar), vec![scaler(4)], None, known(false, "8")),
+            ("KEDA", pod.clone(), vec![keda], None, known(false, "5")),
+            ("DaemonSet", pod.clone(), vec![scaler(4), daemon_set.clone()], None, RoomAtMaximum::Unknown),
+            ("too many without the DaemonSet", pod.clone(), vec![scaler(5), daemon_set], None, known(false, "5")),
+            ("scopes", pod.clone(), vec![scaler(5)], Some(["Terminating"]), RoomAtMaximum::Unknown),
+            ("no limit", json!({"containers": [{"name": "web"}]}), vec![scaler(4)], None, RoomAtMaximum::Unknown),
+        ] {
+            let quota = json!({"hard": {"limits.cpu": "4", "services": 1}, "scopes": scopes});
+            let first = vec![object("ResourceQuota", quota), object("Deployment", template(pod))];
+            let all = Manifest::rendered(&[first, others].concat());
+            assert_eq!(room_at_maximum(&Manifests::of(&all), &all[0]), [("limits.cpu", expected)], "{case}");
         }
     }
 

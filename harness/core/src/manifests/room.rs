@@ -44,11 +44,9 @@ fn requested(workload: &Workload<'_>, resource: &str) -> f64 {
         let amounts = &holder["resources"];
         amount(&amounts["requests"][resource]).or_else(|| amount(&amounts["limits"][resource])).unwrap_or(0.0)
     };
-    let (sidecars, before): (Vec<&Value>, Vec<&Value>) =
-        list(workload.spec(), "initContainers").partition(|container| container["restartPolicy"] == "Always");
-    let together: f64 = workload.containers().chain(sidecars).map(of).sum();
+    let together: f64 = workload.containers_and_sidecars().map(of).sum();
     // A pod may have pod-level resources.
-    before.into_iter().chain([workload.spec()]).map(of).fold(together, f64::max)
+    list(workload.spec(), "initContainers").chain([workload.spec()]).map(of).fold(together, f64::max)
 }
 
 #[cfg(test)]

@@ -98,6 +98,11 @@ impl<'a> Workload<'a> {
         list(self.spec(), "containers")
     }
 
+    /// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
+    pub fn containers_and_sidecars(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
+        self.containers().chain(list(self.spec(), "initContainers").filter(|it| it["restartPolicy"] == "Always"))
+    }
+
     pub fn all_containers(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
         list(self.spec(), "initContainers").chain(self.containers())
     }

@@ -135,6 +135,10 @@ pub fn not_observed(reason: &NotObserved) -> String {
             return format!("{path} does not build, so the command applied the run's rendered manifests instead");
         }
         NotObserved::NotScaledByLoad => "the autoscaler has no target for CPU utilization, or no room to add pods",
+        NotObserved::QuotaUseUnknown => {
+            "the manifests do not determine the use: the quota has scopes, the namespace has a DaemonSet, or a container \
+             has neither an amount nor a default"
+        }
         NotObserved::NoSeries { alert } => {
             return format!("no target exports a metric of the alert {alert}, so it can never fire");
         }
