@@ -33,7 +33,7 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
 }
 
 /// The host names by which the routes of a NATS server lead to this port of its own pod. Its peers are taken to have the
-/// same commands and ConfigMaps.
+/// same commands and ConfigMaps. There are none with `insecure: true`, which makes it accept any name.
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
     let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
     let manifests = Manifests::of(&all);
@@ -44,11 +44,23 @@ pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String
     };
     let maps = manifests.of_kind("ConfigMap").filter(is_used).filter_map(|map| map.object["data"].as_object());
     let texts = maps.flat_map(|data| data.values().filter_map(Value::as_str)).chain([commands.as_str()]);
-    let lines = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
+    let lines: Vec<&str> = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#')).collect();
+    if lines.iter().copied().any(is_insecure) {
+        return BTreeSet::new();
+    }
     // Without a port, a URL may be one for clients.
-    let urls = lines.flat_map(|line| addresses(line, &ROUTE_SCHEMES)).filter_map(|(host, from)| Some((host, from?)));
+    let urls = lines
+        .into_iter()
+        .flat_map(|line| addresses(line, &ROUTE_SCHEMES))
+        .filter_map(|(host, from)| Some((host, from?)));
     let own = urls.filter(|url| leads_to(&manifests, server.namespace, *url, (&server, port)));
     own.map(|(host, _)| host.to_owned()).collect()
+}
+
+/// Whether a line of a NATS configuration switches off the verification of peers' certificates.
+fn is_insecure(line: &str) -> bool {
+    let words: Vec<&str> = line.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|it| !it.is_empty()).collect();
+    words.windows(2).any(|pair| pair == ["insecure", "true"])
 }
 
 /// Whether a Service routes a host and port, dialled in `namespace`, to this port of the server's pod.
@@ -156,6 +168,8 @@ mod tests {
             ("used", "routes = [nats://mq-0.mq:6222, nats://mq-1.mq:6222]", "", "mq-0.mq"),
             ("used", "", "--routes=nats-route://me:secret@mq.shop.svc:6222", "mq.shop.svc"),
             ("used", "# nats://mq:6222\nnats://mq:4222 nats://mq", "", ""),
+            ("used", "routes = [nats://mq:6222]\ntls { insecure: true }", "", ""),
+            ("used", "routes = [nats://mq:6222]\n# insecure: true\ntls { insecure: false }", "", "mq"),
             ("other", "nats://mq:6222", "", ""),
         ] {
             let objects = [
