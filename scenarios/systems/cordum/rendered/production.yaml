@@ -94,11 +94,12 @@
     "alive.sh": ". /etc/redis/conf/cli.sh\nanswer=$(cli PING 2>&1)\ncase \"$answer\" in\n  PONG|LOADING*|MASTERDOWN*) exit 0 ;;\n  *) echo \"$answer\"; exit 1 ;;\nesac\n",
     "cli.sh": "export REDISCLI_AUTH=\"$REDIS_PASSWORD\"\ncli() {\n  redis-cli --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key \"$@\"\n}\n# Asks once, and gives up after two seconds.\nask() {\n  timeout 2 redis-cli --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt \\\n    --key /etc/redis/tls/tls.key \"$@\" 2>&1\n}\n",
     "follow.sh": "nodes=$(ask CLUSTER NODES)\nprimary=$(echo \"$nodes\" | sed -n 's/.*myself,slave[^ ]* \\([0-9a-f]*\\) .*/\\1/p')\nknown=$(echo \"$nodes\" | sed -n \"s/^$primary \\(.*\\):[0-9]*@.*/\\1/p\")\nasked=$(echo \"$replication\" | sed -n 's/^master_host:\\([^[:space:]]*\\).*/\\1/p')\nif [ -n \"$primary\" ] && [ -n \"$known\" ] && [ \"$known\" != \"$asked\" ]; then\n  echo \"asks $asked for the data of its primary, which is at $known: $(ask CLUSTER REPLICATE \"$primary\")\"\nfi\n",
-    "init.sh": "set -eu\n. /etc/redis/conf/cli.sh\nnodes=\"\"\nfor i in 0 1 2 3 4 5; do\n  host=\"cordum-redis-$i.cordum-redis.cordum.svc\"\n  until answer=$(ask -h \"$host\" PING); [ \"$answer\" = \"PONG\" ]; do\n    echo \"waiting for $host: $answer\"\n    sleep 1\n  done\n  nodes=\"$nodes $host:6379\"\ndone\nfirst=cordum-redis-0.cordum-redis.cordum.svc\nif cli -h \"$first\" CLUSTER INFO | grep -q '^cluster_slots_assigned:16384'; then\n  echo \"the cluster exists already\"\nelse\n  # shellcheck disable=SC2086\n  cli --cluster create $nodes --cluster-replicas 1 --cluster-yes\nfi\nuntil cli -h \"$first\" CLUSTER INFO | grep -q '^cluster_state:ok'; do\n  echo \"waiting for the cluster to agree\"\n  sleep 1\ndone\n",
+    "init.sh": "set -eu\n. /etc/redis/conf/cli.sh\n. /etc/redis/conf/spread.sh\npods=\"\"\nfor i in 0 1 2 3 4 5; do\n  host=\"cordum-redis-$i.cordum-redis.cordum.svc\"\n  until answer=$(ask -h \"$host\" PING); [ \"$answer\" = \"PONG\" ]; do\n    echo \"waiting for $host: $answer\"\n    sleep 1\n  done\n  pods=\"$pods $(cli -h \"$host\" CONFIG GET syslog-ident | sed -n 2p)/$host:6379\"\ndone\n# shellcheck disable=SC2086\nnodes=$(spread $pods)\nfirst=cordum-redis-0.cordum-redis.cordum.svc\nif cli -h \"$first\" CLUSTER INFO | grep -q '^cluster_slots_assigned:16384'; then\n  echo \"the cluster exists already\"\nelse\n  # shellcheck disable=SC2086\n  cli --cluster create $nodes --cluster-replicas 1 --cluster-yes\nfi\nuntil cli -h \"$first\" CLUSTER INFO | grep -q '^cluster_state:ok'; do\n  echo \"waiting for the cluster to agree\"\n  sleep 1\ndone\n",
     "meet.sh": "ask CLUSTER NODES | sed -n 's/^[^ ]* \\([^ ]*\\):[0-9]*@[0-9]*,\\([^ ,]*\\)[^ ]* .* disconnected.*/\\1 \\2/p' |\n  while read -r known host; do\n    now=$(getent hosts \"$host\" | cut -d' ' -f1)\n    if [ -n \"$now\" ] && [ \"$now\" != \"$known\" ]; then\n      echo \"meets $host at $now, not at $known: $(ask CLUSTER MEET \"$now\" 6379)\"\n    fi\n  done\n",
     "ready.sh": ". /etc/redis/conf/cli.sh\n. /etc/redis/conf/meet.sh\nreplication=$(ask INFO replication)\ncase \"$replication\" in\n  *role:master*) exit 0 ;;\n  *master_link_status:up*) exit 0 ;;\nesac\n. /etc/redis/conf/follow.sh\necho \"$replication\" | head -5\nexit 1\n",
     "redis.conf": "port 0\ntls-port 6379\ntls-cert-file /etc/redis/tls/tls.crt\ntls-key-file /etc/redis/tls/tls.key\ntls-ca-cert-file /etc/redis/tls/ca.crt\ntls-auth-clients yes\ntls-replication yes\ntls-cluster yes\ndir /data\nappendonly yes\ncluster-enabled yes\ncluster-config-file /data/nodes.conf\ncluster-node-timeout 5000\n# Redirections must name what the certificates name.\ncluster-preferred-endpoint-type hostname\n",
-    "start.sh": "# The password goes into a file of the pod's own, never on a command line.\nset -eu\numask 077\n{\n  cat /etc/redis/conf/redis.conf\n  echo \"requirepass $REDIS_PASSWORD\"\n  echo \"masterauth $REDIS_PASSWORD\"\n  echo \"cluster-announce-ip $POD_IP\"\n  echo \"cluster-announce-hostname $POD_NAME.cordum-redis.cordum.svc\"\n} > /run/redis/redis.conf\nexec redis-server /run/redis/redis.conf\n"
+    "spread.sh": "apart() { [ \"${1%/*}\" != \"${2%/*}\" ]; }\nspread() {\n  firsts=\"\" others=\"\"\n  for pod in \"$@\"; do\n    case \"$firsts\" in\n      *\" ${pod%/*}/\"*) others=\"$others $pod\" ;;\n      *) firsts=\"$firsts $pod\" ;;\n    esac\n  done\n  set -- $firsts $others\n  primaries=\"$1 $2 $3\"\n  for replicas in \"$4 $5 $6\" \"$4 $6 $5\" \"$5 $4 $6\" \"$5 $6 $4\" \"$6 $4 $5\" \"$6 $5 $4\"; do\n    set -- $primaries $replicas\n    if apart \"$1\" \"$5\" && apart \"$2\" \"$6\" && apart \"$3\" \"$4\"; then break; fi\n  done\n  for pod in \"$@\"; do echo \"${pod#*/}\"; done\n}\n",
+    "start.sh": "# The password goes into a file of the pod's own, never on a command line.\nset -eu\numask 077\n{\n  cat /etc/redis/conf/redis.conf\n  echo \"requirepass $REDIS_PASSWORD\"\n  echo \"masterauth $REDIS_PASSWORD\"\n  echo \"cluster-announce-ip $POD_IP\"\n  echo \"cluster-announce-hostname $POD_NAME.cordum-redis.cordum.svc\"\n  # Syslog is off, so this setting is free to tell the init job where the pod runs.\n  echo \"syslog-ident $NODE_NAME\"\n} > /run/redis/redis.conf\nexec redis-server /run/redis/redis.conf\n"
   },
   "kind": "ConfigMap",
   "metadata": {
@@ -1798,6 +1799,14 @@
                 "valueFrom": {
                   "fieldRef": {
                     "fieldPath": "metadata.name"
+                  }
+                }
+              },
+              {
+                "name": "NODE_NAME",
+                "valueFrom": {
+                  "fieldRef": {
+                    "fieldPath": "spec.nodeName"
                   }
                 }
               },

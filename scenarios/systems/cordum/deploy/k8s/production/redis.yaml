@@ -30,6 +30,8 @@ data:
       echo "masterauth $REDIS_PASSWORD"
       echo "cluster-announce-ip $POD_IP"
       echo "cluster-announce-hostname $POD_NAME.cordum-redis.cordum.svc"
+      # Syslog is off, so this setting is free to tell the init job where the pod runs.
+      echo "syslog-ident $NODE_NAME"
     } > /run/redis/redis.conf
     exec redis-server /run/redis/redis.conf
   # redis-cli exits with 0 on error replies: judge what it printed.
@@ -84,18 +86,42 @@ data:
     . /etc/redis/conf/follow.sh
     echo "$replication" | head -5
     exit 1
+  # redis-cli knows no Kubernetes nodes. It makes the first three addresses primaries, and the fifth, sixth and fourth their
+  # replicas. `spread` prints its arguments, each NODE/ADDRESS, as addresses in an order in which no node has two primaries, or
+  # a primary and its replica, as far as the nodes allow.
+  spread.sh: |
+    apart() { [ "${1%/*}" != "${2%/*}" ]; }
+    spread() {
+      firsts="" others=""
+      for pod in "$@"; do
+        case "$firsts" in
+          *" ${pod%/*}/"*) others="$others $pod" ;;
+          *) firsts="$firsts $pod" ;;
+        esac
+      done
+      set -- $firsts $others
+      primaries="$1 $2 $3"
+      for replicas in "$4 $5 $6" "$4 $6 $5" "$5 $4 $6" "$5 $6 $4" "$6 $4 $5" "$6 $5 $4"; do
+        set -- $primaries $replicas
+        if apart "$1" "$5" && apart "$2" "$6" && apart "$3" "$4"; then break; fi
+      done
+      for pod in "$@"; do echo "${pod#*/}"; done
+    }
   init.sh: |
     set -eu
     . /etc/redis/conf/cli.sh
-    nodes=""
+    . /etc/redis/conf/spread.sh
+    pods=""
     for i in 0 1 2 3 4 5; do
       host="cordum-redis-$i.cordum-redis.cordum.svc"
       until answer=$(ask -h "$host" PING); [ "$answer" = "PONG" ]; do
         echo "waiting for $host: $answer"
         sleep 1
       done
-      nodes="$nodes $host:6379"
+      pods="$pods $(cli -h "$host" CONFIG GET syslog-ident | sed -n 2p)/$host:6379"
     done
+    # shellcheck disable=SC2086
+    nodes=$(spread $pods)
     first=cordum-redis-0.cordum-redis.cordum.svc
     if cli -h "$first" CLUSTER INFO | grep -q '^cluster_slots_assigned:16384'; then
       echo "the cluster exists already"
@@ -172,6 +198,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
             - name: POD_IP
               valueFrom:
                 fieldRef:

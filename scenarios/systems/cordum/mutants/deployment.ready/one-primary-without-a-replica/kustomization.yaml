@@ -1,4 +1,4 @@
-# The init job leaves out the last node. Six pods are ready, and two primaries of three have a replica.
+# The init job leaves out the last replica. Six pods are ready, and two primaries of three have a replica.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -20,5 +20,8 @@ patches:
             set -e
             sh /etc/redis/conf/init.sh
             . /etc/redis/conf/cli.sh
-            last=cordum-redis-5.cordum-redis.cordum.svc
+            for i in 5 4 3 2 1; do
+              last=cordum-redis-$i.cordum-redis.cordum.svc
+              if cli -h $last INFO replication | grep -q ^role:slave; then break; fi
+            done
             cli --cluster del-node cordum-redis-0.cordum-redis.cordum.svc:6379 "$(cli -h $last CLUSTER MYID)"
