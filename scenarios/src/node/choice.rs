@@ -1,6 +1,7 @@
 //! Chooses the nodes to stop: those whose loss affects the deployment most.
 
 use super::outage::{is_behind, node_of};
+use crate::redis::placement::PlacedCluster;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -10,7 +11,16 @@ use std::sync::Arc;
 /// replicas of most workloads, then most stores as a whole, then most pods of the deployment, and of these the first. `None` where no
 /// group has a pod of the deployment.
 pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
-    Placement::of(ctx).hardest(groups)
+    Placement::of(ctx).hardest(groups, |_| false)
+}
+
+/// As [`hardest`], but a group without which a Redis Cluster cannot fail over comes first.
+pub fn hardest_with<'a>(
+    ctx: &ScenarioContext,
+    groups: &'a [Vec<String>],
+    redis: Option<&PlacedCluster<'_>>,
+) -> Option<&'a [String]> {
+    Placement::of(ctx).hardest(groups, |group| redis.is_some_and(|redis| !redis.can_fail_over(group)))
 }
 
 /// The node of each pod in a set; `None` for an unscheduled pod.
@@ -41,12 +51,12 @@ impl Placement {
         }
     }
 
-    fn hardest<'a>(&self, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
+    fn hardest<'a>(&self, groups: &'a [Vec<String>], stops_redis: impl Fn(&[String]) -> bool) -> Option<&'a [String]> {
         let losses = |group: &[String]| {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
             let whole = |each: &[Nodes]| each.iter().filter(|it| !it.is_empty() && it.iter().all(is_lost)).count();
             let pods = self.all.iter().filter(|node| is_lost(node)).count();
-            (whole(&self.services), whole(&self.workloads), whole(&self.stores), pods)
+            (stops_redis(group), whole(&self.services), whole(&self.workloads), whole(&self.stores), pods)
         };
         let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
         groups.filter(|((.., pods), _)| *pods > 0).rev().max_by_key(|(losses, _)| *losses).map(|(_, group)| group)
@@ -76,8 +86,11 @@ mod tests {
             ("", "", "", "d-", None),
         ] {
             let [services, workloads, stores] = [service, workload, store].map(|pods| vec![nodes(pods)]);
-            let chosen = Placement { services, workloads, stores, all: nodes(all) }.hardest(&groups);
+            let chosen = Placement { services, workloads, stores, all: nodes(all) }.hardest(&groups, |_| false);
             assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
         }
+        let placement =
+            Placement { services: vec![nodes("aa")], workloads: vec![], stores: vec![], all: nodes("aaabbc") };
+        assert_eq!(placement.hardest(&groups, |group| group == ["c"]), Some(groups[2].as_slice()));
     }
 }

@@ -1,8 +1,9 @@
 //! `node.loss`, `node.freeze`, `node.isolation`: the node whose loss has the most impact is stopped, frozen or
 //! partitioned until the cluster detects it, then restored. They need no contract.
 
-use super::choice::hardest;
+use super::choice::hardest_with;
 use super::outage::lose;
+use crate::redis::placement::PlacedCluster;
 use gauntlet_chaos::outage::{NodeOutage, Outage};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -71,8 +72,9 @@ impl Scenario for NodeLoss {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-        let node = hardest(ctx, &nodes)
+        let redis = PlacedCluster::find(ctx).await?;
+        let node = hardest_with(ctx, &nodes, redis.as_ref())
             .ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
-        lose(ctx, node, self.outage, &self.situation).await
+        lose(ctx, node, self.outage, &self.situation, redis.as_ref()).await
     }
 }

@@ -78,7 +78,7 @@ impl Scenario for ZoneLoss {
         check_quorums(ctx, &snapshot, &zones);
         let nodes = hardest(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
-        lose(ctx, nodes, Outage::Stop, &Situation::ZoneLost).await
+        lose(ctx, nodes, Outage::Stop, &Situation::ZoneLost, None).await
     }
 }
 

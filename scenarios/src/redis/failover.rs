@@ -30,7 +30,7 @@ pub struct Failover;
 const AT_WORK: u64 = 50;
 
 /// The first cluster with a failover objective, preferring one that can be tested.
-fn subject(deployment: Deployment<'_>) -> Option<(&Store, &Objective)> {
+pub(super) fn subject(deployment: Deployment<'_>) -> Option<(&Store, &Objective)> {
     let clusters = deployment.stores().filter(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
     let promised = clusters.filter_map(|store| Some((store, deployment.failover(&store.name.value)?)));
     promised.min_by_key(|(store, _)| store.cli.is_empty())
@@ -122,14 +122,11 @@ impl Victim {
 }
 
 async fn choose(ctx: &ScenarioContext, members: &Members<'_>) -> Result<Victim, Error> {
-    let views = members.views(None).await;
-    let view = topology::prevailing(&views).ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))?;
-    let mut primaries: Vec<Node> = view.primaries().cloned().collect();
+    let mut primaries: Vec<Node> = members.topology().await?.primaries().cloned().collect();
     primaries.sort_by(|a, b| a.slots.cmp(&b.slots));
     let name = |node: &Node| members.pod_of(node).unwrap_or_else(|| node.address.clone());
     let node = ctx.choose("victim", &primaries, name).ok_or_else(|| Error::harness("no primary serves slots"))?;
-    let pod = members.pod_of(node).ok_or_else(|| Error::harness(format!("no pod has the address {}", node.address)))?;
-    Ok(Victim { pod, node: node.clone() })
+    Ok(Victim { pod: members.existing_pod_of(node)?, node: node.clone() })
 }
 
 /// The topology as each surviving node sees it. If most of them lack a slot, they are queried again before that counts.

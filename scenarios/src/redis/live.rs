@@ -1,6 +1,6 @@
 //! Queries each node of a Redis Cluster individually, since each has only its own view of the cluster.
 
-use super::topology::{Node, Topology};
+use super::topology::{Node, Topology, prevailing};
 use futures::future::join_all;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::ready;
@@ -68,8 +68,22 @@ impl<'a> Members<'a> {
     pub async fn views(&self, but: Option<&str>) -> Vec<Topology> {
         let names: Vec<String> =
             self.pods().iter().map(|pod| pod.name_any()).filter(|name| Some(name.as_str()) != but).collect();
-        let answers = join_all(names.iter().map(async |name| self.ask(name, &["CLUSTER", "NODES"]).await)).await;
+        self.views_of(&names).await
+    }
+
+    /// The views of those of these pods that answer.
+    pub async fn views_of(&self, pods: &[String]) -> Vec<Topology> {
+        let answers = join_all(pods.iter().map(async |name| self.ask(name, &["CLUSTER", "NODES"]).await)).await;
         answers.into_iter().filter_map(|answer| Topology::parse(&answer.ok()?).ok()).collect()
+    }
+
+    /// The view that most nodes share.
+    ///
+    /// # Errors
+    /// No node answers.
+    pub async fn topology(&self) -> Result<Topology, Error> {
+        let views = self.views(None).await;
+        prevailing(&views).cloned().ok_or_else(|| Error::harness("no node of the Redis Cluster answers"))
     }
 
     /// The pod of a node, found by its address.
@@ -77,6 +91,14 @@ impl<'a> Members<'a> {
         let has_address =
             |pod: &&Arc<Pod>| pod.status.as_ref().and_then(|s| s.pod_ip.as_deref()) == Some(&node.address);
         self.pods().iter().find(has_address).map(|pod| pod.name_any())
+    }
+
+    /// As [`Members::pod_of`].
+    ///
+    /// # Errors
+    /// No pod has the node's address.
+    pub fn existing_pod_of(&self, node: &Node) -> Result<String, Error> {
+        self.pod_of(node).ok_or_else(|| Error::harness(format!("no pod has the address {}", node.address)))
     }
 
     /// The live value of a setting.

@@ -4,10 +4,12 @@
 //! - [`live`]: querying the nodes
 //! - [`replication`]: whether replicas are in sync with their primaries
 //! - [`settings`]: whether they run with the promised settings
+//! - [`placement`]: whether they can fail over when a Kubernetes node is lost
 //! - [`failover`]: the scenario
 
 pub mod failover;
 pub mod live;
+pub mod placement;
 pub mod replication;
 pub mod settings;
 pub mod topology;

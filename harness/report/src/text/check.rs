@@ -150,6 +150,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::SERVICE_ANSWERS => during(&format!("the Service {of} answers")),
         names::SESSION_AFFINITY => format!("the Ingress {of} routes a returning client to the same pod"),
         names::SHARD_SERVED_AGAIN => "clients of the lost shard are served again in time".to_owned(),
+        names::SLOTS_SERVED if check.situation.is_some() => during(&format!("all slots of {of} are served")),
         names::SLOTS_SERVED => "all slots are served without the lost primary".to_owned(),
         names::SPREAD_OVER_ZONES => format!("pods of {of} are in several zones"),
         names::STAYS_READY => format!("pods of {of} stay ready and do not restart"),

@@ -197,6 +197,9 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::SLOTS_SERVED, Finding::Majority { agree, of: all }) => {
             format!("{agree} of {all} nodes saw every slot served without {of}; a majority is required")
         }
+        (names::SLOTS_SERVED, Finding::TimedOut { last_seen, .. }) => {
+            format!("{of} did not fail over{}{}", when(check), seen(last_seen.as_ref()))
+        }
         (names::CONFINEMENT, Finding::Conformance { properties, differences }) => {
             format!(
                 "processes of {of} run with other privileges than promised: {}",
