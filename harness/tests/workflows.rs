@@ -242,7 +242,11 @@ fn every_night_all_bundled_systems_are_audited() {
 }
 
 /// Overlays that follow their document to the letter and are meant to fail, with the reason.
-const FAILING_OVERLAYS: [(&str, &str); 2] = [
+const FAILING_OVERLAYS: [(&str, &str); 3] = [
+    (
+        "gorax/printed",
+        "its policy blocks the ingress, scrapes, DNS and the database; scenarios/tests/e2e.rs asserts that",
+    ),
     ("guestbook/tutorial", "it has the findings 1 to 5, such as a Redis without a volume"),
     ("kosmos/printed", "its policies block DNS, scrapes and the route; scenarios/tests/e2e.rs asserts that"),
 ];

@@ -15,6 +15,10 @@ overlays:
     path: deploy/production
     rendered: rendered/production.yaml
     default: true
+  # Production with the guide's network policy to the letter: here its findings can be seen.
+  printed:
+    path: deploy/printed
+    rendered: rendered/printed.yaml
 
 promises:
   - id: development
@@ -28,7 +32,7 @@ promises:
   - id: production
     says: In production three API pods and three workers run
     reference: gorax.md, Environments, Production
-    overlays: [production]
+    overlays: [production, printed]
   - id: memory
     says: In production API pods have 256 to 512 Mi of memory and workers 512 Mi to 1 Gi
     reference: gorax.md, Environments, Production
@@ -42,6 +46,10 @@ promises:
     says: Two pods of each component stay available during disruptions of production
     reference: gorax.md, Environments, Production
     overlays: [production]
+  - id: scaling.development
+    says: Autoscalers of development scale down to one pod
+    reference: gorax.md, Environments, Development
+    overlays: [development]
   - id: scaling.staging
     says: Staging scales from 2 to 6 API pods and from 2 to 10 workers
     reference: gorax.md, Environments, Staging; Scaling, Horizontal Pod Autoscaler
@@ -53,6 +61,7 @@ promises:
   - id: ingress
     says: Each environment is reached over TLS at the two domains of its own, with CORS and a rate limit
     reference: gorax.md, Architecture Overview; Environments; Troubleshooting, Ingress Not Working
+    overlays: [development, staging, production]
   - id: settings
     says: The ConfigMap has the listed settings, and the log level of its environment
     reference: gorax.md, Configuration, ConfigMap Settings; Environments
@@ -79,11 +88,11 @@ promises:
   - id: network
     says: Only ingress and monitoring reach the API, which reaches PostgreSQL alone
     reference: gorax.md, Security, Network Policies; Monitoring and Observability, Metrics
-    overlays: [production]
+    overlays: [production, printed]
   - id: pod-security
     says: The namespace of production enforces the restricted standard of pod security
     reference: gorax.md, Security, Pod Security Standards
-    overlays: [production]
+    overlays: [production, printed]
   - id: rbac
     says: The pods' service account may read ConfigMaps and Secrets of its namespace and nothing else
     reference: gorax.md, Security, RBAC
@@ -103,7 +112,7 @@ promises:
   - id: migrations
     says: A Job runs the migrations of the database
     reference: gorax.md, Maintenance, Database Migrations
-    overlays: [production]
+    overlays: [production, printed]
   - id: troubleshooting.image
     says: Pods whose image is not found are in ImagePullBackOff
     reference: gorax.md, Troubleshooting, Pods Not Starting
@@ -167,7 +176,7 @@ prerequisites:
       dnsNames: [api.gorax.io, webhooks.gorax.io]
       usage: [server]
       keys: [tls.crt, tls.key]
-      overlays: [production]
+      overlays: [production, printed]
   # The encryption key has 32 bytes: 16 random ones are 32 hexadecimal digits.
   secrets:
     - name: dev-gorax-secrets
@@ -190,7 +199,7 @@ prerequisites:
         database-url: {literal: "postgresql://gorax:only-for-tests@postgres:5432/gorax?sslmode=disable"}
         jwt-secret: {random-hex: 32}
         encryption-key: {random-hex: 16}
-      overlays: [production]
+      overlays: [production, printed]
 
 # The images are not public, so stand-ins that answer on their ports run in their place. They keep jobs in the guide's database, and
 # migrate it, by the URL that the pods have.
@@ -276,7 +285,7 @@ workloads:
     kind: Deployment
     namespace: gorax-prod
     labels: {app: gorax, component: api}
-    overlays: [production]
+    overlays: [production, printed]
     container: api
     replicas: 3
     ports:
@@ -289,7 +298,7 @@ workloads:
     kind: Deployment
     namespace: gorax-prod
     labels: {app: gorax, component: worker}
-    overlays: [production]
+    overlays: [production, printed]
     container: worker
     replicas: 3
     ports:
@@ -301,7 +310,7 @@ workloads:
     kind: Job
     namespace: gorax-prod
     labels: {app: gorax, component: migration}
-    overlays: [production]
+    overlays: [production, printed]
     replicas: 1
     promise: migrations
   # The database is external: it must exist, but nothing is promised about it.
@@ -327,7 +336,7 @@ workloads:
     kind: StatefulSet
     namespace: gorax-prod
     labels: {app: postgres}
-    overlays: [production]
+    overlays: [production, printed]
     replicas: 1
     ports:
       - {name: postgres, port: 5432}
@@ -365,7 +374,7 @@ budgets:
 
 network:
   promise: network
-  overlays: [production]
+  overlays: [production, printed]
   restrictedIngress: [prod-gorax-api]
   restrictedEgress: [prod-gorax-api]
   peers:
@@ -420,7 +429,7 @@ stores:
     port: 5432
     endpoints: ["postgres.gorax-prod.svc:5432"]
     password: {secret: postgres, key: POSTGRES_PASSWORD, inManifests: true}
-    overlays: [production]
+    overlays: [production, printed]
 
 # `db-max-open-conns` of the guide's ConfigMap: pods have it as a file, not as an environment variable.
 connections:
@@ -452,6 +461,12 @@ pipelines:
 
 # Assertions that fit no other table.
 objects:
+  # "Disabled/minimal HPA". The guide names no maximum.
+  - kind: HorizontalPodAutoscaler
+    namespace: gorax-dev
+    ifSet: {spec: {minReplicas: 1}}
+    promise: scaling.development
+    overlays: [development]
   - kind: Ingress
     name: prod-gorax-ingress
     namespace: gorax-prod
@@ -678,7 +693,6 @@ objects:
     promise: rbac
     overlays: [production]
 
-# Development has it "disabled/minimal".
 autoscalers:
   - {workload: staging-gorax-api, min: 2, max: 6, cpuPercent: 70, memoryPercent: 80, promise: scaling.staging, overlays: [staging]}
   - {workload: staging-gorax-worker, min: 2, max: 10, cpuPercent: 75, memoryPercent: 85, promise: scaling.staging, overlays: [staging]}
