@@ -12,6 +12,7 @@ use gauntlet_core::digest::Expected;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
 use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::verdict::Reason;
 use gauntlet_core::{Capability, Error, Finding, Observations, RunId, Seed, Verdict};
 use gauntlet_engine::diagnostics::DiagnosticsOptions;
 use gauntlet_engine::folder::Folder;
@@ -86,8 +87,11 @@ fn main() -> std::process::ExitCode {
         selected += usize::from(!arguments.is_filtered_out(&trial) && !arguments.is_ignored(&trial));
         trial
     });
-    let printed = Trial::test("kosmos/printed::network.matrix::breaks_as_its_findings_say", printed_policies);
-    let of_scenarios = trials().into_iter().chain([printed]).map(|trial| {
+    let printed = BLOCKED_AS_PRINTED.map(|(system, blocked)| {
+        let title = format!("{system}/printed::network.matrix::breaks_as_its_findings_say");
+        Trial::test(title, move || printed_policies(system, blocked))
+    });
+    let of_scenarios = trials().into_iter().chain(printed).map(|trial| {
         let ignored = !runs_by_default(trial.name(), is_filtered);
         trial.with_ignored_flag(ignored || unable.is_some())
     });
@@ -243,6 +247,9 @@ fn trials() -> Vec<Trial> {
                 let title = title("is_inconclusive_when_the_fault_is_ineffective");
                 let provider = match replaces_pods {
                     true => ineffective::Ineffective::where_pods_stay(),
+                    false if scenario.info().needs.contains(&Capability::DrainNodes) => {
+                        ineffective::Ineffective::without_workers()
+                    }
                     false => ineffective::Ineffective::default(),
                 };
                 trials.push(trial(title, scenario, healthy.clone(), provider, "inconclusive"));
@@ -257,10 +264,19 @@ fn trials() -> Vec<Trial> {
     trials
 }
 
-/// The policies of KOSMOS as printed select by labels that no namespace has: they block the connections of its findings
-/// 2 to 4, and no others.
-fn printed_policies() -> Result<(), Failed> {
-    let case = Case { system: "kosmos".to_owned(), overlay: "printed".to_owned(), mutant: None };
+/// The connections, by source and port, that a system's policies block where they are as its document prints them:
+/// findings 3 to 5 of Gorax, and 2 to 4 of KOSMOS.
+const BLOCKED_AS_PRINTED: [(&str, &[(&str, u16)]); 2] = [
+    ("gorax", &[("ingress-nginx", 8080), ("prometheus", 8080), ("prod-gorax-api", 53), ("prod-gorax-api", 5432)]),
+    (
+        "kosmos",
+        &[("postgres", 53), ("dragonfly", 53), ("nats", 53), ("minio", 53), ("prometheus", 8000), ("traefik", 8000)],
+    ),
+];
+
+/// The overlay `printed` blocks the expected connections, and no others.
+fn printed_policies(system: &str, expected: &[(&str, u16)]) -> Result<(), Failed> {
+    let case = Case { system: system.to_owned(), overlay: "printed".to_owned(), mutant: None };
     let matrix = scenario("network.matrix").ok_or("there is no scenario network.matrix")?;
     let results = results_of(case, &[matrix], Arc::new(Embedded::default()))?;
     let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
@@ -270,9 +286,7 @@ fn printed_policies() -> Result<(), Failed> {
             blocked.extend(unexpected.iter().map(|cell| (cell.from.as_str(), cell.port)));
         }
     }
-    let expected =
-        [("postgres", 53), ("dragonfly", 53), ("nats", 53), ("minio", 53), ("prometheus", 8000), ("traefik", 8000)];
-    match verdict.word() == "failed" && blocked == BTreeSet::from(expected) {
+    match verdict.word() == "failed" && blocked == expected.iter().copied().collect() {
         true => Ok(()),
         false => Err(format!("expected {expected:?}, got {blocked:?}\n{}", explained(&verdict, &observations)).into()),
     }
@@ -298,6 +312,16 @@ fn trial(
         let results = results_of(case, &[scenario], Arc::new(provider))?;
         let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
         let mut broken = observations.checks.iter().filter(|result| result.is_broken());
+        // A scenario that gives up before it stops anything is inconclusive too, and has not tried its proof.
+        let stops = scenario.info().needs.iter().any(|it| [Capability::StopNode, Capability::StopApi].contains(it));
+        if let Verdict::Inconclusive { reasons } = &verdict
+            && stops
+            && !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. }))
+        {
+            return Err(
+                format!("inconclusive, but not for lack of proof\n{}", explained(&verdict, &observations)).into()
+            );
+        }
         if verdict.word() == expected {
             return match mutant.is_none_or(|mutant| broken.any(|result| mutant.is_noticed_by(&result.check))) {
                 true => Ok(()),

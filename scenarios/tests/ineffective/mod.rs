@@ -23,11 +23,17 @@ pub struct Ineffective {
     without: BTreeSet<Capability>,
     /// Pods are not deleted either, nor workloads restarted.
     pods_stay: bool,
+    /// No node may be disturbed, so none is drained.
+    has_no_workers: bool,
 }
 
 impl Ineffective {
     pub fn where_pods_stay() -> Self {
         Self { pods_stay: true, ..Self::default() }
+    }
+
+    pub fn without_workers() -> Self {
+        Self { has_no_workers: true, ..Self::default() }
     }
 
     pub fn without(capability: Capability) -> Self {
@@ -39,6 +45,7 @@ struct IneffectiveCluster {
     real: Box<dyn Cluster>,
     access: Access,
     without: BTreeSet<Capability>,
+    has_no_workers: bool,
 }
 
 #[async_trait]
@@ -62,7 +69,12 @@ impl Provider for Ineffective {
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
         let cluster = self.real.launch(wanted).await?;
         let access = unenforced::access(cluster.access(), self.pods_stay).await?;
-        Ok(Box::new(IneffectiveCluster { real: cluster, access, without: self.without.clone() }))
+        Ok(Box::new(IneffectiveCluster {
+            real: cluster,
+            access,
+            without: self.without.clone(),
+            has_no_workers: self.has_no_workers,
+        }))
     }
 
     fn ids(&self) -> Result<Vec<String>, Error> {
@@ -97,7 +109,7 @@ impl Cluster for IneffectiveCluster {
     }
 
     fn workers(&self) -> &[String] {
-        &[]
+        if self.has_no_workers { &[] } else { self.real.workers() }
     }
 
     fn reserved_node(&self) -> Option<&str> {
