@@ -11,7 +11,7 @@ fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
 
-/// Promise, check and subject of everything that is not as promised and not accepted, with the first difference.
+/// Promise, check and subject of everything that is judged, not as promised and not accepted, with the first difference.
 fn broken(objects: &[Value]) -> Vec<String> {
     with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted, Outcome::NotJudged].contains(&outcome))
 }
@@ -53,6 +53,18 @@ fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
             exceeded("requests.memory", "8.38Gi", "8Gi")
         ]
     );
+}
+
+#[test]
+fn only_a_quota_with_scopes_is_not_judged() {
+    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
+    let contract = Contract::parse("system.yaml", text).unwrap();
+    for (scopes, expected) in [(Value::Null, 0), (json!(["NotTerminating"]), 5)] {
+        let mut objects = objects();
+        objects.iter_mut().find(|it| it["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
+        let results = check("deployment.conformance", contract.deployment(None).unwrap(), &objects);
+        assert_eq!(results.iter().filter(|it| it.outcome == Outcome::NotJudged).count(), expected);
+    }
 }
 
 #[test]
