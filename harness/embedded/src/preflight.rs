@@ -1,6 +1,7 @@
 //! Whether this machine can run a cluster at all: checked before anything is made.
 
 use std::fs;
+use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 
@@ -85,10 +86,8 @@ fn check_state_dir(path: &Path) -> Result<()> {
     let clusters = clusters_in(path);
     fs::create_dir_all(&clusters).map_err(unusable)?;
     // Only a write shows that writing works: the directory may be on a read-only or a full disk.
-    let probe = clusters.join(format!(".probe-{}", std::process::id()));
-    let written = fs::write(&probe, [0; 4096]);
-    let _ = fs::remove_file(&probe);
-    written.map_err(unusable)?;
+    // The file has no name (`O_TMPFILE`), so a process that is killed here leaves nothing behind.
+    tempfile::tempfile_in(&clusters).and_then(|mut file| file.write_all(&[0; 4096])).map_err(unusable)?;
     let disk = nix::sys::statvfs::statvfs(&clusters).map_err(|errno| unusable(errno.into()))?;
     let free_mib = disk.blocks_available() * disk.fragment_size() / (1 << 20);
     if free_mib < NEEDED_MIB {
@@ -133,6 +132,17 @@ mod tests {
         assert_eq!(check_length(Path::new("/state/admin.sock")), Ok(()));
         let error = check_length(&Path::new("/").join("x".repeat(100)).join("admin.sock")).unwrap_err();
         assert!(matches!(error, Error::StateDir { .. }), "{error}");
+    }
+
+    #[test]
+    fn the_write_test_creates_no_entry_that_a_kill_could_leave() {
+        let state = tempfile::tempdir().unwrap();
+        let clusters = clusters_in(state.path());
+        fs::create_dir(&clusters).unwrap();
+        // Creating or removing an entry sets the directory's modification time.
+        fs::File::open(&clusters).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(check_state_dir(state.path()), Ok(()));
+        assert_eq!(fs::metadata(&clusters).unwrap().modified().unwrap(), std::time::UNIX_EPOCH);
     }
 
     #[test]
