@@ -33,7 +33,7 @@ pub(super) fn names(objects: &[Value], pod: &Pod, port: u16) -> Vec<String> {
 }
 
 /// The host names by which the routes of a NATS server lead to this port of its own pod. Its peers are taken to have the
-/// same commands and ConfigMaps. There are none with `insecure: true`, which makes it accept any name.
+/// same commands and ConfigMaps. There are none if it accepts any name of a peer.
 pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String> {
     let (all, pod) = (Manifest::rendered(objects), Manifest { object: json!(pod), file: String::new() });
     let manifests = Manifests::of(&all);
@@ -45,7 +45,7 @@ pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String
     let maps = manifests.of_kind("ConfigMap").filter(is_used).filter_map(|map| map.object["data"].as_object());
     let texts = maps.flat_map(|data| data.values().filter_map(Value::as_str)).chain([commands.as_str()]);
     let lines: Vec<&str> = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#')).collect();
-    if lines.iter().copied().any(is_insecure) {
+    if accepts_any_peer(&lines) {
         return BTreeSet::new();
     }
     // Without a port, a URL may be one for clients.
@@ -57,10 +57,31 @@ pub(super) fn routes(objects: &[Value], pod: &Pod, port: u16) -> BTreeSet<String
     own.map(|(host, _)| host.to_owned()).collect()
 }
 
-/// Whether a line of a NATS configuration switches off the verification of peers' certificates.
-fn is_insecure(line: &str) -> bool {
-    let words: Vec<&str> = line.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|it| !it.is_empty()).collect();
-    words.windows(2).any(|pair| pair == ["insecure", "true"])
+/// Whether a NATS configuration has `insecure: true` in `cluster.tls`. If `cluster` includes a file, the setting may
+/// stand there, without the blocks around it.
+fn accepts_any_peer(lines: &[&str]) -> bool {
+    let words = words_in_blocks(lines);
+    let has_include = words.iter().any(|(blocks, word)| blocks.contains(&"cluster") && *word == "include");
+    words.windows(2).filter(|pair| (pair[0].1, pair[1].1) == ("insecure", "true")).any(|pair| match pair[0].0[..] {
+        [.., "cluster", "tls"] => true,
+        [] | ["tls"] => has_include,
+        _ => false,
+    })
+}
+
+/// Each word of a NATS configuration, after the names of the blocks that it is in, outermost first.
+fn words_in_blocks<'a>(lines: &[&'a str]) -> Vec<(Vec<&'a str>, &'a str)> {
+    let (mut blocks, mut words) = (Vec::new(), Vec::new());
+    for part in lines.iter().copied().flat_map(|line| line.split_inclusive(['{', '}'])) {
+        let found = part.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty());
+        words.extend(found.map(|word| (blocks.clone(), word)));
+        if part.ends_with('{') {
+            blocks.push(words.last().map_or("", |(_, name)| *name));
+        } else if part.ends_with('}') {
+            blocks.pop();
+        }
+    }
+    words
 }
 
 /// Whether a Service routes a host and port, dialled in `namespace`, to this port of the server's pod.
@@ -168,8 +189,8 @@ mod tests {
             ("used", "routes = [nats://mq-0.mq:6222, nats://mq-1.mq:6222]", "", "mq-0.mq"),
             ("used", "", "--routes=nats-route://me:secret@mq.shop.svc:6222", "mq.shop.svc"),
             ("used", "# nats://mq:6222\nnats://mq:4222 nats://mq", "", ""),
-            ("used", "routes = [nats://mq:6222]\ntls { insecure: true }", "", ""),
-            ("used", "routes = [nats://mq:6222]\n# insecure: true\ntls { insecure: false }", "", "mq"),
+            ("used", "cluster { routes = [nats://mq:6222]\ntls { insecure: true } }", "", ""),
+            ("used", "cluster { routes = [nats://mq:6222]\ntls {\n# insecure: true\n} }", "", "mq"),
             ("other", "nats://mq:6222", "", ""),
         ] {
             let objects = [
@@ -180,6 +201,22 @@ mod tests {
             let spec = json!({"containers": [{"name": "mq", "args": [args]}], "volumes": volumes});
             let pod: Pod = from_value(object("Pod", "shop", "mq-0", "spec", &spec)).unwrap();
             assert_eq!(Vec::from_iter(routes(&objects, &pod, 6222)).join(" "), expected, "{file} {args}");
+        }
+    }
+
+    #[test]
+    fn only_the_tls_block_of_the_cluster_switches_off_the_names_of_peers() {
+        for (configuration, expected) in [
+            ("cluster {\n  tls {\n    insecure: true\n  }\n}", true),
+            ("cluster: {name: ${NAME}, authorization {user: me}, tls = {insecure = true}}", true),
+            (r#"{"cluster": {"tls": {"insecure": true}}}"#, true),
+            ("cluster { include tls.conf }\ntls { insecure: true }", true),
+            ("cluster { tls { insecure: false } }", false),
+            ("cluster { tls { verify: true } }\ntls { insecure: true }", false),
+            ("cluster { include tls.conf }\nleafnodes { remotes: [{ tls { insecure: true } }] }", false),
+            ("gateway { tls { insecure: true } }", false),
+        ] {
+            assert_eq!(accepts_any_peer(&Vec::from_iter(configuration.lines())), expected, "{configuration}");
         }
     }
 
