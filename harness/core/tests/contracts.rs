@@ -95,6 +95,11 @@ fn mistakes_are_located_and_explained() {
         ("key: REDIS_PASSWORD}", "key: PASSWORD}", "no key of the secret `cordum-redis-secret` is called `PASSWORD`"),
         ("probe: {tcp: {port: 4222}}", "probe: {tcp: {port: 4223}}", "is probed on port 4223, which it does not list"),
         ("promise: quota", "promise: qouta", "no promise is called `qouta`"),
+        (
+            "promise: updates\n    overlays: [base, local, production]",
+            "promise: migration\n    overlays: [base, production]",
+            "the promise `migration` does not apply to the overlay `base`",
+        ),
         ("- id: replicas", "- id: inventory", "a second promise is called `inventory`"),
         ("doneState: succeeded", "doneState: done", "doneState `done` is not among finalStates"),
         (

@@ -30,6 +30,30 @@ pub(super) fn check(findings: &mut Findings<'_>) {
     volumes(findings);
     accepted(findings);
     nodes(findings);
+    promises_of_other_overlays(findings);
+}
+
+/// Entries are not compared on overlays that lack their promise, so naming such an overlay would silently do nothing.
+fn promises_of_other_overlays(findings: &mut Findings<'_>) {
+    let c = findings.contract;
+    let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
+        .chain(c.budgets.iter().map(|x| (Some(&x.promise), &x.overlays)))
+        .chain(c.quotas.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
+        .chain(c.limits.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
+        .chain(c.autoscalers.iter().map(|x| (x.promise.as_ref(), &x.overlays)))
+        .chain(c.ingresses.iter().map(|x| (x.promise.as_ref(), &x.overlays)));
+    for (promise, overlays) in entries {
+        let Some(promise) = promise else { continue };
+        for overlay in overlays {
+            if c.deployment(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
+                findings.add_hinted(
+                    overlay,
+                    format!("the promise `{}` does not apply to the overlay `{}`", promise.value, overlay.value),
+                    "add the overlay to the promise's `overlays`, or remove it here",
+                );
+            }
+        }
+    }
 }
 
 /// Node sizes must be valid quantities.
