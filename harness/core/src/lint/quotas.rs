@@ -273,6 +273,21 @@ mod tests {
     }
 
     #[test]
+    fn pods_are_counted_under_both_of_their_names() {
+        for (counted, most, is_exceeded) in [("pods", 3, true), ("count/pods", 3, true), ("count/pods", 4, false)] {
+            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
+            let spec = json!({"replicas": 4, "template": template});
+            let all = Manifest::rendered(&[
+                json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {counted: most}}}),
+                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
+            ]);
+            let manifests = Manifests::of(&all);
+            let broken: Vec<&str> = Lint::of(&manifests).quota(&all[0]).iter().map(|(it, _)| it.id).collect();
+            assert_eq!(broken, Vec::from_iter(is_exceeded.then_some(STARTS.id)), "{counted} {most}");
+        }
+    }
+
+    #[test]
     fn the_maximum_counts_sidecars_and_keda_and_is_unknown_where_the_manifests_do_not_determine_it() {
         let object = |kind: &str, spec: Value| json!({"kind": kind, "metadata": {"name": "web"}, "spec": spec});
         let container = json!({"name": "web", "resources": {"limits": {"cpu": "1"}}});
