@@ -107,6 +107,9 @@ pub struct Serving {
     /// Limit on the 99th percentile of latency in any scenario. Less than [`CLIENTS_WAIT`].
     #[serde(default)]
     pub p99: Option<HumanDuration>,
+    /// Separate limits for planned disruptions: restarts, releases and drains.
+    #[serde(default)]
+    pub planned: RequestLimits,
     /// Separate limits for unplanned disruptions: loss of pods, nodes or the API server.
     #[serde(default)]
     pub unplanned: RequestLimits,
@@ -146,7 +149,7 @@ impl Serving {
 
     /// The limits for planned disruptions (restarts, releases, drains) or for unplanned ones.
     pub fn limits(&self, is_planned: bool) -> RequestLimits {
-        let own = if is_planned { RequestLimits::default() } else { self.unplanned };
+        let own = if is_planned { self.planned } else { self.unplanned };
         RequestLimits { errors_at_most: own.errors_at_most.or(self.errors_at_most), p99: own.p99.or(self.p99) }
     }
 
@@ -166,7 +169,7 @@ impl Serving {
 
     /// Requests per second; `None` for the clients' default.
     pub fn rate(&self) -> Option<u32> {
-        let share = self.errors_at_most.filter(|share| share.0 > 0.0);
+        let share = self.limits(true).errors_at_most.filter(|share| share.0 > 0.0);
         self.requests_per_second.or_else(|| share.map(Percent::shown_by))
     }
 
@@ -381,6 +384,7 @@ mod tests {
             ("errorsAtMost: 5%", Some(20)),
             ("errorsAtMost: 0%", None),
             ("errorsAtMost: 0.1%, requestsPerSecond: 7", Some(7)),
+            ("errorsAtMost: 5%, planned: {errorsAtMost: 0.1%}", Some(134)),
             ("p99: 1s", None),
         ] {
             assert_eq!(endpoint(&format!("{{name: web, {text}}}")).unwrap().rate(), rate, "{text}");
@@ -401,6 +405,8 @@ mod tests {
             ("errorsAtMost: 1%, unplanned: {errorsAtMost: 50%}", limits(Some(1.0), None), limits(Some(50.0), None)),
             ("p99: 1s, unplanned: {p99: 2s}", limits(None, Some(1)), limits(None, Some(2))),
             ("unplanned: {p99: 2s}", limits(None, None), limits(None, Some(2))),
+            ("planned: {p99: 1s}", limits(None, Some(1)), limits(None, None)),
+            ("errorsAtMost: 50%, planned: {errorsAtMost: 1%}", limits(Some(1.0), None), limits(Some(50.0), None)),
             ("unavailableAtMost: 2s", limits(None, None), limits(None, None)),
         ] {
             let serving: Serving = crate::yaml::parse("e", &format!("{{name: web, {text}}}")).unwrap();

@@ -350,7 +350,8 @@ fn endpoints(findings: &mut Findings<'_>) {
         if let Some(status) = serving.expect.filter(|status| !(100..600).contains(status)) {
             findings.add(place, format!("expect: {status} is not an HTTP status code"));
         }
-        if [serving.p99, serving.unplanned.p99].into_iter().flatten().any(|it| it.0.is_zero() || it >= CLIENTS_WAIT) {
+        let latencies = [serving.p99, serving.planned.p99, serving.unplanned.p99];
+        if latencies.into_iter().flatten().any(|it| it.0.is_zero() || it >= CLIENTS_WAIT) {
             // Such a limit could never be exceeded.
             findings.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
