@@ -128,6 +128,13 @@ impl ScenarioContext {
         &self.release.system.folder
     }
 
+    /// The mutant's folder, if one is deployed in place of the overlay at `path`, which is relative to the contract.
+    pub fn mutant_of(&self, path: &str) -> Option<&Path> {
+        let system = &self.release.system;
+        let is_overlay = system.deployment().is_some_and(|it| it.overlay.path.value == path);
+        system.mutant.as_deref().filter(|_| is_overlay)
+    }
+
     /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.
     pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
         &self.release.undeclared_ports

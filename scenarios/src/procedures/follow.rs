@@ -188,10 +188,14 @@ impl<'a> Commands<'a> {
     }
 
     /// Checks that the documented folder builds, as `kubectl apply -k` would first. A build failure is a separate
-    /// finding: the run rendered the folder without `kubectl`'s restrictions.
+    /// finding: the run rendered the folder without `kubectl`'s restrictions. A mutant is built in place of its
+    /// overlay.
     async fn builds(&self, procedure: &Procedure, command: &str, path: &str) -> Result<bool, Error> {
-        let build = ["kustomize", path].map(str::to_owned);
-        let built = self.run(procedure, &build, self.ctx.contract_folder()).await?;
+        let (path, folder) = match self.ctx.mutant_of(path) {
+            Some(mutant) => (".", mutant),
+            None => (path, self.ctx.contract_folder()),
+        };
+        let built = self.run(procedure, &["kustomize", path].map(str::to_owned), folder).await?;
         Ok(self.record(&self.check(procedure, names::OVERLAY_BUILDS, command), built))
     }
 
