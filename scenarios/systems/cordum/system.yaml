@@ -1285,7 +1285,7 @@ objects:
         template:
           spec:
             containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
-            volumes: [{name: data, persistentVolumeClaim: {claimName: nats}}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: "*"}}]
     promise: helm.persistence
     overlays: [helm]
   - kind: Deployment
@@ -1296,7 +1296,7 @@ objects:
         template:
           spec:
             containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
-            volumes: [{name: data, persistentVolumeClaim: {claimName: redis}}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: "*"}}]
     promise: helm.persistence
     overlays: [helm]
   - kind: Ingress
