@@ -55,12 +55,6 @@ fn every_promise_has_a_mutant() {
 /// Checks that are controls: they hold or are unknown, and never break.
 const NEVER_BROKEN: [&str; 3] = [names::BACKUP_WITH_ROOM, names::DATA_UNREADABLE, names::INTACT_BACKUP_RESTORES];
 
-/// Checks of limits that no bundled document names, so that no bundled contract asks for them.
-const NEVER_PROMISED: [&str; 1] = [names::ANSWERS_IN_TIME];
-
-/// Checks of the contract's own folders, which no mutant changes. An accepted failure shows that they break.
-const OUT_OF_REACH: [&str; 1] = [names::OVERLAY_BUILDS];
-
 #[test]
 fn every_check_has_a_mutant() {
     let bundled = bundled();
@@ -68,14 +62,9 @@ fn every_check_has_a_mutant() {
     let tried: BTreeSet<&str> = ids.filter_map(|id| Some(id.split_once('/')?.1)).collect();
     let checks = names::CHECKS.iter().chain(names::CONFORMANCE_CHECKS).copied();
     let without: BTreeSet<&str> = checks.filter(|name| !tried.contains(name)).collect();
-    let known: BTreeSet<&str> = NEVER_BROKEN.into_iter().chain(NEVER_PROMISED).chain(OUT_OF_REACH).collect();
+    let known: BTreeSet<&str> = NEVER_BROKEN.into();
     let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
     assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
-    let accepted = bundled.iter().flat_map(|(contract, _)| &contract.accepted).filter_map(|it| it.check.as_deref());
-    let accepted: BTreeSet<&str> = accepted.filter_map(|id| Some(id.split_once('/')?.1)).collect();
-    for name in OUT_OF_REACH {
-        assert!(accepted.contains(name), "nothing shows that {name} can break");
-    }
 }
 
 #[test]

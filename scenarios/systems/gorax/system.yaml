@@ -762,6 +762,16 @@ monitoring:
 
 # v1.2.3 is what runs, so an update to it would change nothing.
 procedures:
+  # The guide's folder is deployments/kubernetes/overlays/staging. This one adds the database.
+  - says: Deploy to staging
+    commands:
+      - kubectl apply -k deploy/staging
+      - kubectl get pods -n gorax-staging -o wide
+      - kubectl get hpa -n gorax-staging
+    expect: {rolled-out: [staging-gorax-api, staging-gorax-worker]}
+    within: 2m
+    promise: updates
+    overlays: [staging]
   - says: Update API image
     commands:
       - kubectl set image deployment/prod-gorax-api api=gorax/api:v1.2.3 -n gorax-prod

@@ -138,6 +138,7 @@ objects:
 # The tutorial gives no time limits.
 endpoints:
   - {name: redis-leader, unavailableAtMost: 10s, promise: availability}
+  - {name: frontend, planned: {p99: 2s}, overlays: [production]}
 objectives:
   drain:
     within: 5m

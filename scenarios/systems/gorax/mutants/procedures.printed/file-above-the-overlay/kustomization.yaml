@@ -1,0 +1,14 @@
+# The overlay names the database's file instead of its folder. The objects are the same, but `kubectl apply -k` refuses
+# files above the overlay.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+metadata:
+  name: file-above-the-overlay
+  annotations:
+    gauntlet.test/breaks: updates
+    gauntlet.test/check: procedures.printed/overlay-builds
+    gauntlet.test/overlay: staging
+namespace: gorax-staging
+resources:
+  - ../../../deploy/kubernetes/overlays/staging
+  - ../../../deploy/postgres/postgres.yaml
