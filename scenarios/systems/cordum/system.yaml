@@ -1277,6 +1277,7 @@ objects:
           spec: {containers: [{env: [{name: API_RATE_LIMIT_RPS, value: "50"}, {name: CORDUM_USER_AUTH_ENABLED, value: "false"}]}]}
     promise: helm.values
     overlays: [helm]
+  # `**` matches any name; `*` alone is not a wildcard.
   - kind: Deployment
     name: nats
     namespace: cordum
@@ -1285,7 +1286,7 @@ objects:
         template:
           spec:
             containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
-            volumes: [{name: data, persistentVolumeClaim: {claimName: "*"}}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: "**"}}]
     promise: helm.persistence
     overlays: [helm]
   - kind: Deployment
@@ -1296,7 +1297,7 @@ objects:
         template:
           spec:
             containers: [{volumeMounts: [{name: data, mountPath: /data}]}]
-            volumes: [{name: data, persistentVolumeClaim: {claimName: "*"}}]
+            volumes: [{name: data, persistentVolumeClaim: {claimName: "**"}}]
     promise: helm.persistence
     overlays: [helm]
   - kind: Ingress
