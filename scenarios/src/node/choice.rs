@@ -7,9 +7,9 @@ use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use std::sync::Arc;
 
-/// The group of nodes whose loss leaves most Services with several replicas without a pod; of several, the one that takes all
-/// replicas of most workloads, then most stores as a whole, then most pods of the deployment, and of these the first. `None` where no
-/// group has a pod of the deployment.
+/// The group of nodes with most pods that would not come back; of several, the one whose loss leaves most Services with
+/// several replicas without a pod, then the one that takes all replicas of most workloads, then most stores as a whole,
+/// then most pods of the deployment, and of these the first. `None` where no group has a pod of the deployment.
 pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
     Placement::of(ctx).hardest(groups, |_| false)
 }
@@ -27,7 +27,10 @@ pub fn hardest_with<'a>(
 type Nodes = Vec<Option<String>>;
 
 /// Where the pods of a deployment are.
+#[derive(Default)]
 struct Placement {
+    /// Running pods that are neither restarted nor replaced.
+    irreplaceable: Nodes,
     /// One entry per Service with several replicas.
     services: Vec<Nodes>,
     /// One entry per workload with several pods, since workers have no Service.
@@ -44,6 +47,7 @@ impl Placement {
         let serving = ctx.workloads.iter().filter(|workload| workload.is_serving());
         let members = deployment.stores().filter_map(|store| deployment.workload(&store.workload.value));
         Self {
+            irreplaceable: nodes_of(pods().filter(|pod| is_irreplaceable(pod))),
             services: services.map(|endpoint| nodes_of(pods().filter(|pod| is_behind(endpoint, pod)))).collect(),
             workloads: serving.map(|it| nodes_of(it.pods(&snapshot))).filter(|nodes| nodes.len() > 1).collect(),
             stores: members.map(|workload| nodes_of(ready::pods_of(workload, &snapshot).iter())).collect(),
@@ -55,12 +59,20 @@ impl Placement {
         let losses = |group: &[String]| {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
             let whole = |each: &[Nodes]| each.iter().filter(|it| !it.is_empty() && it.iter().all(is_lost)).count();
-            let pods = self.all.iter().filter(|node| is_lost(node)).count();
-            (stops_redis(group), whole(&self.services), whole(&self.workloads), whole(&self.stores), pods)
+            let lost = |pods: &Nodes| pods.iter().filter(|node| is_lost(node)).count();
+            let sets = (whole(&self.services), whole(&self.workloads), whole(&self.stores));
+            (stops_redis(group), lost(&self.irreplaceable), sets, lost(&self.all))
         };
         let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
         groups.filter(|((.., pods), _)| *pods > 0).rev().max_by_key(|(losses, _)| *losses).map(|(_, group)| group)
     }
+}
+
+/// Whether a pod is running, has no owner, and has the restart policy `Never`.
+fn is_irreplaceable(pod: &Pod) -> bool {
+    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
+        && pod.metadata.owner_references.as_ref().is_none_or(Vec::is_empty)
+        && pod.spec.as_ref().is_some_and(|spec| spec.restart_policy.as_deref() == Some("Never"))
 }
 
 fn nodes_of<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Nodes {
@@ -70,6 +82,7 @@ fn nodes_of<'a>(pods: impl Iterator<Item = &'a Arc<Pod>>) -> Nodes {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn a_whole_service_counts_before_a_workload_a_store_and_the_number_of_pods() {
@@ -86,11 +99,28 @@ mod tests {
             ("", "", "", "d-", None),
         ] {
             let [services, workloads, stores] = [service, workload, store].map(|pods| vec![nodes(pods)]);
-            let chosen = Placement { services, workloads, stores, all: nodes(all) }.hardest(&groups, |_| false);
+            let placement = Placement { services, workloads, stores, all: nodes(all), ..Placement::default() };
+            let chosen = placement.hardest(&groups, |_| false);
             assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
         }
-        let placement =
-            Placement { services: vec![nodes("aa")], workloads: vec![], stores: vec![], all: nodes("aaabbc") };
+        let placement = Placement { services: vec![nodes("aa")], all: nodes("aaabbc"), ..Placement::default() };
         assert_eq!(placement.hardest(&groups, |group| group == ["c"]), Some(groups[2].as_slice()));
+        let placement = Placement { irreplaceable: nodes("b"), ..placement };
+        assert_eq!(placement.hardest(&groups, |_| false), Some(groups[1].as_slice()));
+    }
+
+    #[test]
+    fn only_a_running_pod_without_owner_and_restarts_is_irreplaceable() {
+        let job = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "1"}]);
+        for (owners, policy, phase, expected) in [
+            (json!(null), "Never", "Running", true),
+            (json!(null), "Never", "Succeeded", false),
+            (json!(null), "Always", "Running", false),
+            (job, "Never", "Running", false),
+        ] {
+            let spec = json!({"containers": [], "restartPolicy": policy});
+            let pod = json!({"metadata": {"ownerReferences": owners}, "spec": spec, "status": {"phase": phase}});
+            assert_eq!(is_irreplaceable(&serde_json::from_value(pod.clone()).unwrap()), expected, "{pod}");
+        }
     }
 }
