@@ -216,8 +216,12 @@ pub async fn check_drainable(access: &Access, view: &View, node: &str) -> Result
     check_recreatable(&left_on(&view.snapshot().pods, node), node)
 }
 
+/// Whether a controller owns the pod, and so would replace it.
+pub fn is_controlled(pod: &Pod) -> bool {
+    pod.owner_references().iter().any(|owner| owner.controller == Some(true))
+}
+
 fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
-    let is_controlled = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.controller == Some(true));
     let is_harness_pod = |pod: &Pod| ownership::run_of(pod).is_some();
     let lost = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
     let lost: Vec<String> =

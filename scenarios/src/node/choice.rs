@@ -2,6 +2,7 @@
 
 use super::outage::{is_behind, node_of};
 use crate::redis::placement::PlacedCluster;
+use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -68,10 +69,10 @@ impl Placement {
     }
 }
 
-/// Whether a pod is running, has no owner, and has the restart policy `Never`.
+/// Whether a pod is running, has no controller, and has the restart policy `Never`.
 fn is_irreplaceable(pod: &Pod) -> bool {
     pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
-        && pod.metadata.owner_references.as_ref().is_none_or(Vec::is_empty)
+        && !is_controlled(pod)
         && pod.spec.as_ref().is_some_and(|spec| spec.restart_policy.as_deref() == Some("Never"))
 }
 
@@ -110,13 +111,14 @@ mod tests {
     }
 
     #[test]
-    fn only_a_running_pod_without_owner_and_restarts_is_irreplaceable() {
-        let job = json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "1"}]);
+    fn only_a_running_pod_without_controller_and_restarts_is_irreplaceable() {
+        let job = |controller| json!([{"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "1", "controller": controller}]);
         for (owners, policy, phase, expected) in [
             (json!(null), "Never", "Running", true),
             (json!(null), "Never", "Succeeded", false),
             (json!(null), "Always", "Running", false),
-            (job, "Never", "Running", false),
+            (job(true), "Never", "Running", false),
+            (job(false), "Never", "Running", true),
         ] {
             let spec = json!({"containers": [], "restartPolicy": policy});
             let pod = json!({"metadata": {"ownerReferences": owners}, "spec": spec, "status": {"phase": phase}});
