@@ -1,4 +1,4 @@
-//! Rolls out bad releases of Deployments: two that cannot start, and one that starts but must still be rolled back.
+//! Rolls out bad releases of Deployments: three that cannot start, and one that starts but must still be rolled back.
 //!
 //! [`Release::roll_back`] rolls back like `kubectl rollout undo`. Healing restores the changed fields directly,
 //! independent of the Deployment's revision history.
@@ -29,6 +29,9 @@ const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 /// Timeout for a rollout whose pods do start, one after the other.
 const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(300);
 
+/// An image that no node can pull: names under `invalid` never resolve (RFC 6761).
+const IMAGE: &str = "gauntlet.invalid/release-without-an-image:1";
+
 /// A program that no image has.
 const PROGRAM: &str = "/gauntlet-release-without-a-program";
 
@@ -52,6 +55,9 @@ pub struct Release {
     pub namespace: String,
     pub deployment: String,
     pub container: String,
+    /// The container's original image.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
     /// The container's original command; `None` if it uses the image's entrypoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Vec<String>>,
@@ -67,6 +73,7 @@ impl Release {
             namespace: deployment.namespace()?,
             deployment: deployment.name_any(),
             container: container.name.clone(),
+            image: container.image.clone(),
             command: container.command.clone(),
             defect,
         })
@@ -86,6 +93,7 @@ impl Release {
     /// An API request failed.
     pub async fn restore(&self, access: &Access) -> Result<(), Error> {
         let before = match self.defect {
+            Defect::Image => json!({"image": self.image}),
             Defect::Program => json!({"command": self.command}),
             Defect::Settings | Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "$patch": "delete"}]}),
         };
@@ -98,6 +106,7 @@ impl Release {
     async fn roll_out(&self, access: &Access) -> Result<(), Error> {
         let from_nowhere = json!({"configMapKeyRef": {"name": SETTINGS, "key": "setting"}});
         let change = match self.defect {
+            Defect::Image => json!({"image": IMAGE}),
             Defect::Program => json!({"command": [PROGRAM]}),
             Defect::Settings => json!({"env": [{"name": VARIABLE, "valueFrom": from_nowhere}]}),
             Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "value": "bad"}]}),
@@ -125,6 +134,7 @@ impl Release {
     fn made(&self, pod: &Pod) -> bool {
         let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.any(|container| match self.defect {
+            Defect::Image => container.image.as_deref() == Some(IMAGE),
             Defect::Program => container.command.as_ref().is_some_and(|command| *command == [PROGRAM]),
             Defect::Settings | Defect::Unnoticed => container.env.iter().flatten().any(|it| it.name == VARIABLE),
         })
@@ -220,7 +230,7 @@ impl Fault for FailingRelease {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let deployments = self.releases.len();
         let (what, shown) = match self.defect {
-            Defect::Program | Defect::Settings => {
+            Defect::Image | Defect::Program | Defect::Settings => {
                 ("pods of the release to fail", Observed::ReleaseCannotStart { deployments })
             }
             Defect::Unnoticed => ("pods of the release to take over", Observed::ReleaseRolledOut { deployments }),
@@ -261,6 +271,7 @@ mod tests {
             (waiting("ContainerCreating"), json!([]), false),
             (waiting("PodInitializing"), json!([]), false),
             (waiting("CrashLoopBackOff"), json!([]), true),
+            (waiting("ImagePullBackOff"), json!([]), true),
             (waiting("CreateContainerError"), json!([]), true),
             (json!({"terminated": {"exitCode": 128}}), json!([]), true),
             (json!({"running": {}}), json!([]), false),
@@ -304,6 +315,7 @@ mod tests {
         let deployment = json!({"metadata": {"name": "web", "namespace": "shop"}, "spec": {"selector": {},
             "template": {"spec": {"containers": [container, {"name": "sidecar"}]}}}});
         let release = Release::of(&serde_json::from_value(deployment).unwrap(), Defect::Program).unwrap();
+        assert_eq!(release.image.as_deref(), Some("web:1"));
         assert_eq!((release.container.as_str(), release.command), ("web", Some(vec!["/web".to_owned()])));
     }
 }

@@ -78,6 +78,8 @@ pub enum Outage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Defect {
+    /// Its image cannot be pulled.
+    Image,
     /// Its program does not exist.
     #[default]
     Program,
@@ -89,5 +91,5 @@ pub enum Defect {
 
 impl Defect {
     /// All defects, the most informative first.
-    pub const ALL: [Self; 3] = [Self::Program, Self::Settings, Self::Unnoticed];
+    pub const ALL: [Self; 4] = [Self::Image, Self::Program, Self::Settings, Self::Unnoticed];
 }

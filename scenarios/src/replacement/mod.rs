@@ -19,6 +19,8 @@ pub use restart::ReleaseRestart;
 pub use rollback::ReleaseRollback;
 pub use upgrade::ReleaseUpgrade;
 
+use crate::drain::quorum::check_quorum;
+use crate::drain::watch::Watcher;
 use crate::workload::{Writers, checks, start_asking};
 use gauntlet_chaos::Fault;
 use gauntlet_core::checkers::TimeWindow;
@@ -45,6 +47,25 @@ pub(crate) fn has_lasting_pods(deployment: Deployment<'_>) -> Result<(), Inappli
         .any(|workload| workload.kind.is_serving())
         .then_some(())
         .ok_or(Inapplicable::NotDeployed { component: Component::ServingWorkload })
+}
+
+/// Runs a rollout of these workloads, and checks the quorums that the contract promises for them during rollouts.
+async fn keeping_quorums(
+    ctx: &ScenarioContext,
+    workloads: &[String],
+    rollout: impl Future<Output = Result<(), Error>>,
+) -> Result<(), Error> {
+    let watcher = Watcher::new();
+    tokio::select! {
+        () = watcher.run(ctx.deployment(), ctx.view()) => {}
+        done = rollout => done?,
+    }
+    for quorum in ctx.deployment().quorums() {
+        if quorum.during_rollouts && workloads.contains(&quorum.workload.value) {
+            check_quorum(ctx, &watcher, quorum, names::QUORUM_DURING_ROLLOUT);
+        }
+    }
+    Ok(())
 }
 
 /// A fault that replaces pods, and the expectations under it.

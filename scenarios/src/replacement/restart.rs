@@ -1,9 +1,7 @@
 //! `release.restart`: all workloads are restarted at once, as in a release. Quorums that the contract promises during
 //! rollouts must stay ready.
 
-use super::{Replacement, has_lasting_pods};
-use crate::drain::quorum::check_quorum;
-use crate::drain::watch::Watcher;
+use super::{Replacement, has_lasting_pods, keeping_quorums};
 use crate::workload::checks;
 use gauntlet_chaos::replace::RollingRestart;
 use gauntlet_cluster::startup::Workload;
@@ -12,7 +10,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Info, Situation, expectation, names};
+use gauntlet_core::{Error, Info, Situation, expectation};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
 use std::time::Duration;
@@ -56,17 +54,8 @@ impl Scenario for ReleaseRestart {
         let restarted: Vec<String> = workloads.iter().map(|workload| workload.name.clone()).collect();
         let fault = RollingRestart::new(workloads);
         let (situation, completes) = (Situation::Restarted, expectation::RESTARTS);
-        let (replacement, watcher) = (Replacement { fault, situation, completes, limit: LIMIT }, Watcher::new());
-        tokio::select! {
-            () = watcher.run(ctx.deployment(), ctx.view()) => {}
-            done = replacement.run(ctx) => done?,
-        }
-        for quorum in ctx.deployment().quorums() {
-            if quorum.during_rollouts && restarted.contains(&quorum.workload.value) {
-                check_quorum(ctx, &watcher, quorum, names::QUORUM_DURING_ROLLOUT);
-            }
-        }
-        Ok(())
+        let replacement = Replacement { fault, situation, completes, limit: LIMIT };
+        keeping_quorums(ctx, &restarted, replacement.run(ctx)).await
     }
 }
 

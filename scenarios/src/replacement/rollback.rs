@@ -1,7 +1,7 @@
-//! `release.rollback`: bad releases are rolled out and rolled back in turn: two whose pods do not start, and one that
-//! starts.
+//! `release.rollback`: bad releases are rolled out and rolled back in turn: three whose pods do not start, and one that
+//! starts. Quorums that the contract promises during rollouts must stay ready.
 
-use super::{SERVED, SERVED_WITHIN};
+use super::{SERVED, SERVED_WITHIN, keeping_quorums};
 use crate::workload::{Writers, checks, now_us, start_asking};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_cluster::startup::Workload;
@@ -15,7 +15,7 @@ use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// How long a Service with several pods may be unavailable. The old pods keep running, so this only allows for a busy
@@ -64,35 +64,41 @@ impl Scenario for ReleaseRollback {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::RollingDeployment });
             return Ok(());
         }
-        let others = OnceLock::new();
-        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
-        let (control, writers) = Writers::start(ctx, &others, control).await?;
-        let from_us = now_us();
-        let mut is_steady = None;
-        for defect in Defect::ALL {
-            let releases: Vec<Release> = released.iter().filter_map(|it| Release::of(it, defect)).collect();
-            let observe = async {
-                // The release fails at once: with fewer answers, one failed request would be more than a percent.
-                fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
-                roll_back(ctx, &releases).await
-            };
-            let observed = ctx.with_fault(FailingRelease::new(defect, releases.clone()), &control, observe).await?;
-            if observed.is_none() {
-                break;
-            }
-            let check = ctx.check(names::STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
-            is_steady = Some(ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await);
-            if is_steady == Some(false) {
-                break;
-            }
-        }
-        let window = TimeWindow { from_us, to_us: now_us() };
-        let histories = fleet.finish_after_recovery(is_steady == Some(true)).await?;
-        if is_steady.is_some() {
-            checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
-        }
-        Writers::conclude(writers, is_steady).await
+        let names: Vec<String> = released.iter().map(|deployment| deployment.name_any()).collect();
+        keeping_quorums(ctx, &names, release_each_defect(ctx, &released)).await
     }
+}
+
+/// Rolls out a release with each defect in turn and rolls it back, under load.
+async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deployment>]) -> Result<(), Error> {
+    let others = OnceLock::new();
+    let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+    let (control, writers) = Writers::start(ctx, &others, control).await?;
+    let from_us = now_us();
+    let mut is_steady = None;
+    for defect in Defect::ALL {
+        let releases: Vec<Release> = released.iter().filter_map(|it| Release::of(it, defect)).collect();
+        let observe = async {
+            // The release fails at once: with fewer answers, one failed request would be more than a percent.
+            fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
+            roll_back(ctx, &releases).await
+        };
+        let observed = ctx.with_fault(FailingRelease::new(defect, releases.clone()), &control, observe).await?;
+        if observed.is_none() {
+            break;
+        }
+        let check = ctx.check(names::STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
+        is_steady = Some(ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await);
+        if is_steady == Some(false) {
+            break;
+        }
+    }
+    let window = TimeWindow { from_us, to_us: now_us() };
+    let histories = fleet.finish_after_recovery(is_steady == Some(true)).await?;
+    if is_steady.is_some() {
+        checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
+    }
+    Writers::conclude(writers, is_steady).await
 }
 
 /// Rolls the releases back as an operator would, and checks that each Deployment allows it.

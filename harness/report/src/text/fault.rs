@@ -43,6 +43,7 @@ pub fn fault(description: &FaultDescription) -> String {
         D::KillPods { pods } => format!("force-delete {}", pods.join(", ")),
         D::FailingRelease { deployments, defect } => {
             let what = match defect {
+                Defect::Image => "whose image cannot be pulled",
                 Defect::Program => "without a program",
                 Defect::Settings => "without its settings",
                 Defect::Unnoticed => "that starts but is faulty",
