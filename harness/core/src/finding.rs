@@ -322,6 +322,11 @@ pub enum Finding {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         window_us: Option<u64>,
     },
+    /// An autoscaler scaled down to `pods` when its policies required at least `allowed`.
+    RemovedTooFast {
+        pods: u32,
+        allowed: u32,
+    },
     /// Servers whose certificates do not cover the names that clients use.
     NamesNotCovered {
         certificates: Vec<NameNotCovered>,

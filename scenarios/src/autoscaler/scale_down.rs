@@ -186,6 +186,7 @@ impl Case {
                 let (after_us, window_us) = (micros(after), self.rules.window().map(micros));
                 check.broken(Finding::RemovedTooSoon { after_us, window_us })
             }
+            ScaledDown::TooFast { pods, allowed } => check.broken(Finding::RemovedTooFast { pods, allowed }),
             ScaledDown::TooLate(pods, after) => {
                 check.broken(timed_out(after, format!("{pods} pods, and its minimum is {least}")))
             }

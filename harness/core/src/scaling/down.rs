@@ -1,6 +1,6 @@
 //! Checks an autoscaler's scale-down timing against `spec.behavior.scaleDown`.
 
-use super::{Policy, SYNC_PERIOD, is_disabled};
+use super::{PACE_TOLERANCE, Policy, SYNC_PERIOD, is_disabled, pods_at};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -33,6 +33,8 @@ pub enum ScaledDown {
     BelowMinimum(u32),
     /// The first pod was removed after that time: within the stabilization window, or although scale-down is disabled.
     TooSoon(Duration),
+    /// The replica count dropped to `pods` when the policies required at least `allowed`.
+    TooFast { pods: u32, allowed: u32 },
     /// This many pods were left after that time, when the minimum should have been reached.
     TooLate(u32, Duration),
 }
@@ -90,6 +92,9 @@ impl ScaleDown {
                 return Some(ScaledDown::TooSoon(after));
             }
         }
+        if let Some(too_fast) = (1..course.len()).find_map(|step| self.too_fast(&course[..step], course[step])) {
+            return Some(too_fast);
+        }
         let waited = now.saturating_sub(since);
         let is_over = waited > self.takes_at_most(most, least);
         match pods {
@@ -97,6 +102,20 @@ impl ScaleDown {
             _ if pods == least => Some(ScaledDown::ToMinimum(waited)),
             _ => is_over.then_some(ScaledDown::TooLate(pods, waited)),
         }
+    }
+
+    /// Judges one step by the lowest count with which each policy's period may have begun. A period that may have begun
+    /// before `before` does sets no limit.
+    fn too_fast(&self, before: &[(Duration, u32)], (at, pods): (Duration, u32)) -> Option<ScaledDown> {
+        let allowed = self.policies.iter().map(|policy| {
+            let began = at.saturating_sub(Duration::from_secs(policy.period));
+            let earliest = began.checked_sub(PACE_TOLERANCE).and_then(|earliest| pods_at(before, earliest));
+            let latest = pods_at(before, began + PACE_TOLERANCE);
+            earliest.min(latest).map_or(0, |pods| policy.keeps(pods.into()))
+        });
+        let allowed = if self.takes_least { allowed.max() } else { allowed.min() };
+        let allowed = u32::try_from(allowed?).ok()?;
+        (pods < allowed).then_some(ScaledDown::TooFast { pods, allowed })
     }
 }
 
@@ -111,10 +130,15 @@ impl Policy {
     /// syncs jitter.
     fn leaves(&self, pods: u64, removed: &[(u64, u64)], now: u64) -> u64 {
         let recent = removed.iter().filter(|(at, _)| now - at <= self.period);
-        let before = pods + recent.map(|(_, count)| count).sum::<u64>();
+        self.keeps(pods + recent.map(|(_, count)| count).sum::<u64>())
+    }
+
+    /// The lowest replica count that the policy allows within one period, starting from `pods`. The autoscaler computes
+    /// in floating point and truncates, so that 80 % of five pods may be all five.
+    fn keeps(&self, pods: u64) -> u64 {
         match self.is_percent {
-            true => before * 100_u64.saturating_sub(self.value) / 100,
-            false => before.saturating_sub(self.value),
+            true => (pods as f64 * (1.0 - self.value as f64 / 100.0)) as u64,
+            false => pods.saturating_sub(self.value),
         }
     }
 }
@@ -143,6 +167,28 @@ mod tests {
         ] {
             let expected = seconds(300 + removing) + LATE_AT_MOST;
             assert_eq!(ScaleDown::of(&rules).takes_at_most(pods, 2), expected, "{rules} {pods}");
+        }
+    }
+
+    #[test]
+    fn removes_no_more_pods_in_a_period_than_its_policies_allow() {
+        let tenth = json!({"type": "Percent", "value": 10, "periodSeconds": 60});
+        let two = json!({"type": "Pods", "value": 2, "periodSeconds": 60});
+        let (slow, either) = (json!({"policies": [tenth]}), json!({"policies": [tenth, two]}));
+        let both = json!({"policies": [tenth, two], "selectPolicy": "Min"});
+        let at_once = json!({"policies": [tenth], "stabilizationWindowSeconds": 0});
+        for (rules, course, expected) in [
+            (&slow, &[(0, 6), (300, 5), (360, 4), (415, 3)][..], None),
+            (&slow, &[(0, 6), (300, 2)], Some((2, 5))),
+            (&slow, &[(0, 6), (300, 5), (315, 4)], Some((4, 5))),
+            (&either, &[(0, 6), (300, 4)], None),
+            (&both, &[(0, 6), (300, 4)], Some((4, 5))),
+            // The period may have begun with fewer pods, before the load.
+            (&at_once, &[(0, 6), (30, 3)], None),
+        ] {
+            let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
+            let judged = ScaleDown::of(rules).judge(&course, 2, course[course.len() - 1].0);
+            assert_eq!(judged, expected.map(|(pods, allowed)| ScaledDown::TooFast { pods, allowed }), "{course:?}");
         }
     }
 

@@ -10,9 +10,13 @@ pub mod up;
 
 use crate::manifests::list;
 use serde_json::Value;
+use std::time::Duration;
 
 /// The autoscaler's sync period, in seconds.
 const SYNC_PERIOD: u64 = 15;
+
+/// Changes are observed with a delay, and timing is imprecise on a busy machine.
+const PACE_TOLERANCE: Duration = Duration::from_secs(10);
 
 /// A scaling policy: the number or percentage of pods that may be added or removed per period.
 #[derive(Debug, Clone, PartialEq)]
@@ -33,6 +37,11 @@ impl Policy {
         let policies: Vec<Self> = list(rules, "policies").filter_map(policy).collect();
         if policies.is_empty() { defaults.to_vec() } else { policies }
     }
+}
+
+/// The replica count at a time. `course` has each count with the time when it was first seen.
+fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
+    course.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
 }
 
 /// Whether these rules disable scaling in their direction.

@@ -1,11 +1,8 @@
 //! Checks an autoscaler's scale-up rate against `spec.behavior.scaleUp`, under a load that needs its maximum.
 
-use super::{Policy, SYNC_PERIOD};
+use super::{PACE_TOLERANCE, Policy, SYNC_PERIOD, pods_at};
 use serde_json::Value;
 use std::time::Duration;
-
-/// Changes are observed with a delay, and timing is imprecise on a busy machine.
-const TOLERANCE: Duration = Duration::from_secs(10);
 
 /// An autoscaler's scale-up rules.
 #[derive(Debug, Clone, PartialEq)]
@@ -51,7 +48,7 @@ impl ScaleUp {
     fn too_fast(&self, before: &[(Duration, u32)], at: Duration, pods: u32) -> Option<OffPace> {
         let (_, first) = *before.first()?;
         let allowed = self.allowed(|policy| {
-            let period_began = (at + TOLERANCE).saturating_sub(Duration::from_secs(policy.period));
+            let period_began = (at + PACE_TOLERANCE).saturating_sub(Duration::from_secs(policy.period));
             pods_at(before, period_began).unwrap_or(first)
         });
         (pods > allowed).then_some(OffPace::TooFast { pods, allowed })
@@ -66,7 +63,7 @@ impl ScaleUp {
     ) -> Option<OffPace> {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
         // A sync just before the end of the period adds no pods.
-        let after = Duration::from_secs(longest + SYNC_PERIOD) + TOLERANCE;
+        let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
         let (pods, due) = (pods_at(course, at)?, self.allowed(|_| before).min(most));
         (at <= now && pods < due).then_some(OffPace::TooSlow { before, pods, due, after, at })
@@ -78,10 +75,6 @@ impl ScaleUp {
         let allowed = if self.takes_least { allowed.min() } else { allowed.max() };
         allowed.and_then(|pods| pods.try_into().ok()).unwrap_or(u32::MAX)
     }
-}
-
-fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
-    course.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
 }
 
 impl Policy {

@@ -389,6 +389,9 @@ pub fn finding(finding: &Finding) -> String {
             let promised = window_us.map_or("none".to_owned(), |us| format!("none within {}", seconds(us)));
             format!("a pod was removed after {}, promised {promised}", seconds(*after_us))
         }
+        Finding::RemovedTooFast { pods, allowed } => {
+            format!("{pods} pods were left at a time when its policies require at least {allowed}")
+        }
         Finding::NoBackup => "there is no complete backup to restore from".to_owned(),
         Finding::NotSaved { program, cause } => format!("`{program}` {}", backup::not_saved(cause)),
         Finding::NotArchived { cause } => backup::not_archived(cause),
