@@ -7,7 +7,7 @@ use std::net::IpAddr;
 /// A host outside the cluster, which pods can reach if policies allow it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OutsideHost {
-    /// `outside`, or `metadata` for the cloud's metadata service.
+    /// `outside` for a public host, `metadata` for the cloud's metadata service; any name for a private address.
     pub name: String,
     pub address: IpAddr,
     /// The ports that answer.

@@ -36,7 +36,7 @@ pub struct ClusterInfo {
 /// A host outside the cluster, played by the cluster's network itself: nothing leaves the machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutsideHost {
-    /// `outside`, or `metadata` for the cloud's metadata service.
+    /// `outside` for a public host, `metadata` for the cloud's metadata service; any name for a private address.
     pub name: String,
     pub address: Ipv4Addr,
     /// The ports that answer.

@@ -75,6 +75,8 @@ pub struct Destination {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExternalHost {
     pub name: String,
+    /// Whether its address is in a range of RFC 1918.
+    pub is_private: bool,
     pub tcp: Vec<u16>,
 }
 
@@ -243,6 +245,9 @@ fn destinations(
     all.push(known("api-server", What::ApiServer, vec![tcp(API_PORT)]));
     all.push(known("nodes", What::Nodes, vec![tcp(NODE_PORT)]));
     for (place, host) in beyond.iter().enumerate() {
+        if host.is_private && !network.excludes_private_ranges {
+            continue;
+        }
         let ports = host.tcp.iter().copied().map(tcp).collect();
         all.push(known(&host.name, What::Outside(place), ports));
     }
@@ -265,8 +270,9 @@ mod tests {
 
     fn beyond() -> Vec<ExternalHost> {
         vec![
-            ExternalHost { name: "outside".into(), tcp: vec![80] },
-            ExternalHost { name: "metadata".into(), tcp: vec![80] },
+            ExternalHost { name: "outside".into(), is_private: false, tcp: vec![80] },
+            ExternalHost { name: "metadata".into(), is_private: false, tcp: vec![80] },
+            ExternalHost { name: "private-10".into(), is_private: true, tcp: vec![80] },
         ]
     }
 
@@ -281,6 +287,14 @@ mod tests {
             source.name == from && destination.name == to && cell.port == port
         };
         plan.cells.iter().find(is_it).map_or("no such cell".to_owned(), |cell| cell.expected.word().to_owned())
+    }
+
+    #[test]
+    fn private_hosts_are_probed_only_where_the_contract_excludes_them() {
+        assert_eq!(expected(&plan(), "cordum-api-gateway", "private-10", 80), "no such cell");
+        let contract = crate::systems::load("nexus").unwrap().contract;
+        let plan = Plan::of(contract.deployment(None).unwrap(), contract.network.as_ref().unwrap(), &beyond());
+        assert_eq!(["outside", "private-10"].map(|to| expected(&plan, "nexus-runtime", to, 80)), ["allowed", "denied"]);
     }
 
     #[test]

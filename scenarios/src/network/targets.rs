@@ -39,7 +39,11 @@ pub struct Resolved {
 /// Hosts outside the cluster, as the plan needs them.
 pub fn beyond(ctx: &ScenarioContext) -> Vec<ExternalHost> {
     let hosts = ctx.cluster().outside_hosts().iter();
-    hosts.map(|host| ExternalHost { name: host.name.clone(), tcp: host.tcp.clone() }).collect()
+    let external = hosts.map(|host| {
+        let is_private = matches!(host.address, std::net::IpAddr::V4(address) if address.is_private());
+        ExternalHost { name: host.name.clone(), is_private, tcp: host.tcp.clone() }
+    });
+    external.collect()
 }
 
 /// Resolves every destination of a plan. One that the cluster does not have has no ways.

@@ -118,6 +118,7 @@ network:
   promise: network
   restrictedIngress: [nexus-runtime]
   restrictedEgress: [nexus-runtime]
+  excludesPrivateRanges: true
   peers:
     - {name: ingress-nginx, namespace: ingress-nginx}
     - {name: monitoring, namespace: monitoring}

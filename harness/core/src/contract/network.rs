@@ -20,6 +20,10 @@ pub struct Network {
     /// Workloads that may only reach listed destinations; peers as above.
     #[serde(default)]
     pub restricted_egress: Vec<Ref>,
+    /// Hosts with private addresses (RFC 1918) are probed too. `outside` does not cover them, so that only a row with
+    /// `anywhere` lets a restricted workload reach them.
+    #[serde(default)]
+    pub excludes_private_ranges: bool,
     /// Sources and destinations that the document names and that are not workloads of the system.
     #[serde(default)]
     pub peers: Vec<Peer>,

@@ -9,6 +9,7 @@
 //! | Services | `10.96.0.0/16`, of which `10.96.0.1` is `kubernetes` and `10.96.0.10` DNS |
 //! | the pods' default gateway | `169.254.1.1`, unassigned: every pod has a static entry for its MAC address |
 //! | a host outside the cluster | `192.0.2.10` |
+//! | a host in each private range | `10.255.255.10`, `172.31.255.10`, `192.168.255.10` |
 //! | the cloud's metadata service | `169.254.169.254` |
 
 use std::net::Ipv4Addr;
@@ -22,6 +23,11 @@ pub const DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 244, 0, 10);
 
 /// A host outside the cluster, for egress tests. It is a documentation address (RFC 5737), which no real host has.
 pub const OUTSIDE: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 10);
+
+/// A host outside the cluster in each range of RFC 1918. They are at the end of their ranges, where a prefix that is
+/// too long does not cover them.
+pub const PRIVATE: [Ipv4Addr; 3] =
+    [Ipv4Addr::new(10, 255, 255, 10), Ipv4Addr::new(172, 31, 255, 10), Ipv4Addr::new(192, 168, 255, 10)];
 
 /// The cloud instance metadata service.
 pub const METADATA: Ipv4Addr = Ipv4Addr::new(169, 254, 169, 254);

@@ -20,8 +20,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
 use crate::address::{
-    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, METADATA, NodeIndex, OUTSIDE, POD_GATEWAY, POD_NETWORK, POD_PREFIX,
-    SERVICE_NETWORK, SERVICE_PREFIX, pod_mac,
+    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, SERVICE_NETWORK,
+    SERVICE_PREFIX, pod_mac,
 };
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
@@ -357,7 +357,7 @@ fn set_up_cluster() -> Result<RouteSocket> {
     sysctl(CLUSTER_SYSCTLS)?;
     let mut socket = RouteSocket::open()?;
     socket.set_up(LOOPBACK)?;
-    for address in [CONTROL_PLANE, DNS_SERVER, OUTSIDE, METADATA] {
+    for address in [CONTROL_PLANE, DNS_SERVER].into_iter().chain(crate::outside::HOSTS.map(|host| host.address)) {
         socket.add_address(LOOPBACK, address)?;
     }
     // Without a route, local packets to Services would be refused before they reach the rules that redirect them.

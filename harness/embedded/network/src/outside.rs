@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | `outside` | `192.0.2.10` | HTTP on 80/tcp; echo on 53/tcp, 443/tcp, 53/udp, 443/udp |
 //! | `metadata` | `169.254.169.254` | HTTP on 80/tcp, like a cloud's metadata service |
+//! | `private-10`, `private-172`, `private-192` | one in each range of RFC 1918 | HTTP on 80/tcp; echo on 443/tcp |
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -14,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::address::{METADATA, OUTSIDE};
+use crate::address::{METADATA, OUTSIDE, PRIVATE};
 use crate::error::Result;
 use crate::netns::NetNs;
 
@@ -33,9 +34,12 @@ pub struct Host {
     pub udp: &'static [u16],
 }
 
-pub const HOSTS: [Host; 2] = [
+pub const HOSTS: [Host; 5] = [
     Host { name: "outside", address: OUTSIDE, tcp: &[53, HTTP, 443], udp: &[53, 443] },
     Host { name: "metadata", address: METADATA, tcp: &[HTTP], udp: &[] },
+    Host { name: "private-10", address: PRIVATE[0], tcp: &[HTTP, 443], udp: &[] },
+    Host { name: "private-172", address: PRIVATE[1], tcp: &[HTTP, 443], udp: &[] },
+    Host { name: "private-192", address: PRIVATE[2], tcp: &[HTTP, 443], udp: &[] },
 ];
 
 /// Serves the hosts until `shutdown`. Their sockets are bound when this returns; the returned future does the work.
