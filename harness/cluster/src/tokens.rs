@@ -24,6 +24,9 @@ const EXPIRED_FOR: Duration = Duration::from_secs(3600);
 /// The size in bytes of each of a signature's two integers.
 const NUMBER: usize = 32;
 
+/// The claim `sub` of every token.
+pub const SUBJECT: &str = "gauntlet";
+
 /// What is wrong with a token, if anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Flaw {
@@ -96,7 +99,7 @@ fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
     let issuer = if flaw == Flaw::OtherIssuer { "https://other.invalid" } else { check.issuer.as_str() };
     let audience = if flaw == Flaw::OtherAudience { Some("other") } else { check.audience.as_deref() };
     let begun = now.saturating_sub(EXPIRED_FOR * 2).as_secs();
-    let mut claims = json!({"iss": issuer, "sub": "gauntlet", "iat": begun, "exp": until.as_secs()});
+    let mut claims = json!({"iss": issuer, "sub": SUBJECT, "iat": begun, "exp": until.as_secs()});
     if let Some(audience) = audience {
         claims["aud"] = audience.into();
     }

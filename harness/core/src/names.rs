@@ -52,6 +52,7 @@ names! {
     EXPIRED_CERTIFICATE_REFUSED = "expired-certificate-refused",
     FEW_REQUESTS_FAIL = "few-requests-fail",
     HTTPS_REDIRECT = "https-redirect",
+    IDENTITY_FROM_TOKEN = "identity-from-token",
     INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported",
     INTACT_BACKUP_RESTORES = "intact-backup-restores",
     INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated",

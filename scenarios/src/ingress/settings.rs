@@ -9,6 +9,7 @@ use super::rate::{self, Limit};
 use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
 use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Finding, Situation, expectation, names, pattern};
@@ -74,7 +75,10 @@ pub async fn annotations(
         Some(limit) if limit.can_be_exceeded() => {
             ctx.record(limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
-        Some(Limit { rate, .. }) => ctx.remark(Remark::RateLimitTooHigh { ingress: name.to_owned(), per_second: rate }),
+        Some(Limit { rate: per_second, .. }) => {
+            ctx.remark(Remark::RateLimitTooHigh { ingress: name.to_owned(), per_second });
+            ctx.record(of_rate().not_judged(Finding::not_observed(NotObserved::RateLimitTooHigh { per_second })));
+        }
         None => {}
     }
 }
@@ -163,23 +167,42 @@ pub async fn certificates(ctx: &ScenarioContext) {
     let mut hosts = certificates::hosts(ctx.deployed_objects());
     hosts.retain(|host| is_judged(ctx, host));
     for host in &hosts {
-        match mistakes(ctx, host).await {
-            Ok(mistakes) => judged.push((host, mistakes)),
-            Err(remark) => ctx.remark(remark),
-        }
+        judged.push((host, mistakes(ctx, host).await.map_err(|remark| ctx.remark(remark)).ok()));
     }
-    for (ingress, mistakes) in by_ingress(judged) {
+    for (ingress, hosts) in by_ingress(judged) {
         let check = check(ctx, ingress, names::CERTIFICATE_FITS, |promised| promised.tls.is_some());
-        ctx.record(as_set(&check, mistakes));
+        ctx.record(hosts.judge(&check));
     }
 }
 
-/// For each Ingress with a judged host, the mistakes of those hosts that have any.
-fn by_ingress(judged: Vec<(&Host, Vec<IngressMistake>)>) -> BTreeMap<Owner<'_>, BTreeMap<String, Vec<IngressMistake>>> {
-    let mut found: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+/// The hosts of one Ingress that have no good certificate.
+#[derive(Default)]
+struct Unfit {
+    mistakes: BTreeMap<String, Vec<IngressMistake>>,
+    /// Hosts whose Secret is absent or unreadable.
+    unread: Vec<String>,
+}
+
+impl Unfit {
+    /// The check holds only if the certificate of every host was read.
+    fn judge(self, check: &Check) -> CheckResult {
+        match self.mistakes.is_empty() && !self.unread.is_empty() {
+            true => check.not_judged(Finding::not_observed(NotObserved::CertificatesNotRead { hosts: self.unread })),
+            false => as_set(check, self.mistakes),
+        }
+    }
+}
+
+/// Groups hosts by their Ingress. Each comes with its mistakes, or `None` if its certificate was not read.
+fn by_ingress(judged: Vec<(&Host, Option<Vec<IngressMistake>>)>) -> BTreeMap<Owner<'_>, Unfit> {
+    let mut found: BTreeMap<_, Unfit> = BTreeMap::new();
     for (host, mistakes) in judged {
         let of_ingress = found.entry((host.namespace.as_str(), host.ingress.as_str())).or_default();
-        of_ingress.extend((!mistakes.is_empty()).then(|| (host.name.clone(), mistakes)));
+        match mistakes {
+            None => of_ingress.unread.push(host.name.clone()),
+            Some(mistakes) if mistakes.is_empty() => {}
+            Some(mistakes) => drop(of_ingress.mistakes.insert(host.name.clone(), mistakes)),
+        }
     }
     found
 }
@@ -222,6 +245,7 @@ async fn mistakes(ctx: &ScenarioContext, host: &Host) -> Result<Vec<IngressMista
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::Outcome;
     use gauntlet_core::ingress::CertificateProblem;
 
     #[test]
@@ -244,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_of_ingresses_with_one_name_in_two_namespaces_are_judged_separately() {
+    fn certificates_of_an_ingress_hold_only_if_all_were_read() {
         let host = |namespace: &str| Host {
             ingress: "shop".to_owned(),
             namespace: namespace.to_owned(),
@@ -252,11 +276,19 @@ mod tests {
             is_named: true,
             secrets: vec!["tls".to_owned()],
         };
+        // Two Ingresses with the same name.
         let (a, b) = (host("a"), host("b"));
-        let mistake =
-            IngressMistake::Certificate { secret: "tls".to_owned(), problem: CertificateProblem::NoCertificate };
-        let found = by_ingress(vec![(&a, vec![]), (&b, vec![mistake])]);
-        let counts: Vec<(Owner<'_>, usize)> = found.iter().map(|(ingress, hosts)| (*ingress, hosts.len())).collect();
-        assert_eq!(counts, [(("a", "shop"), 0), (("b", "shop"), 1)]);
+        let problem = CertificateProblem::NoCertificate;
+        let wrong = Some(vec![IngressMistake::Certificate { secret: "tls".to_owned(), problem }]);
+        let check = Check::new("ingress.routes", names::CERTIFICATE_FITS, "tls");
+        for (judged, expected) in [
+            (vec![(&a, Some(vec![])), (&b, wrong.clone())], &[Outcome::Held, Outcome::Broken][..]),
+            (vec![(&a, None)], &[Outcome::NotJudged]),
+            (vec![(&a, Some(vec![])), (&a, None)], &[Outcome::NotJudged]),
+            (vec![(&a, wrong.clone()), (&a, None)], &[Outcome::Broken]),
+        ] {
+            let found: Vec<Outcome> = by_ingress(judged).into_values().map(|it| it.judge(&check).outcome).collect();
+            assert_eq!(found, expected);
+        }
     }
 }

@@ -229,8 +229,12 @@ impl Route<'_> {
             let (issuer, keys) = (provider["issuer"].as_str().unwrap_or_default(), keys.get(keys_address(provider)));
             let audiences: Vec<&Value> = list(provider, "audiences").collect();
             any.push(json!({"provider_name": name}));
-            providers
-                .insert(name, json!({"issuer": issuer, "audiences": audiences, "local_jwks": {"inline_string": keys}}));
+            let to_header = |it: &Value| json!({"header_name": it["header"], "claim_name": it["claim"]});
+            let headers: Vec<Value> = list(provider, "claimToHeaders").map(to_header).collect();
+            let keys = json!({"inline_string": keys});
+            let settings =
+                json!({"issuer": issuer, "audiences": audiences, "local_jwks": keys, "claim_to_headers": headers});
+            providers.insert(name, settings);
         }
         if !any.is_empty() && self.jwt["optional"] == true {
             any.push(json!({"allow_missing": {}}));

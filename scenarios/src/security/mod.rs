@@ -3,6 +3,7 @@
 
 mod access;
 mod gateway;
+mod identity;
 mod pods;
 mod tls;
 mod tokens;

@@ -3,9 +3,11 @@
 //! prove nothing.
 //!
 //! The issuer is not part of the deployment, which is given a key of the run in place of the issuer's: see [`tokens`].
-//! Where a Gateway checks tokens, the requests go to an Envoy in its place: see [`gateway`].
+//! Where a Gateway checks tokens, the requests go to an Envoy in its place: see [`gateway`]. A valid token
+//! also determines the identity that the program gets: see [`identity`].
 
 use super::gateway::{self, Gateway};
+use super::identity;
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
@@ -70,7 +72,7 @@ impl Scenario for SecurityTokens {
         let keys = tokens::own()?;
         let mut results = Vec::new();
         for check in promised {
-            results.push(check_tokens(ctx, keys, check).await?);
+            results.extend(check_tokens(ctx, keys, check).await?);
         }
         for (gateway, promised) in gateways {
             results.extend(check_gateway(ctx, keys, gateway, &promised).await?);
@@ -98,22 +100,23 @@ fn check_of(ctx: &ScenarioContext, promised: &TokenCheck) -> Check {
     check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault)
 }
 
-async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<CheckResult, Error> {
+async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck) -> Result<Vec<CheckResult>, Error> {
     let check = check_of(ctx, promised);
     let Some(workload) = ctx.deployment().workload(promised.workload.as_str()) else {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::NoReadyPod)));
+        return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
     };
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
     pods.retain(|pod| ready::is_ready(pod) && pod.metadata.deletion_timestamp.is_none());
     if pods.is_empty() {
-        return Ok(check.unknown(Finding::not_observed(NotObserved::NoReadyPod)));
+        return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
     }
     let pods: Vec<(String, String)> =
         pods.iter().map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect();
     let ports: Vec<Port<'_>> =
         pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: promised.port }).collect();
     let has_key = !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty();
-    Ok(judge(&check, &ask_all(ctx, keys, promised, has_key, &ports).await?))
+    let required = judge(&check, &ask_all(ctx, keys, promised, has_key, &ports).await?);
+    Ok([required].into_iter().chain(identity::check(ctx, keys, promised, &ports).await?).collect())
 }
 
 /// Tests the entries of one Gateway through an Envoy in its place.
@@ -144,6 +147,7 @@ async fn check_gateway(
         let _ = ctx.poll_until(&format!("an answer on {path}"), ADMITTED_WITHIN, look).await;
         let asked = ask_all(ctx, keys, promised, true, &ports).await?;
         results.push(judge(&check_of(ctx, promised), &asked));
+        results.extend(identity::check(ctx, keys, promised, &ports).await?);
     }
     proxy.remove().await?;
     Ok(results)

@@ -223,6 +223,8 @@ tokens:
     issuer: https://login.example.com
     audience: volundr
     keys: https://login.example.com/keys
+    # The checklist does not name the header.
+    identity: {header: x-auth-user-id, promise: identity}
     promise: tokens.api
     overlays: [production, alternatives]
   - name: session-a
@@ -233,6 +235,7 @@ tokens:
     issuer: https://login.example.com
     audience: volundr
     keys: https://login.example.com/keys
+    identity: {header: x-auth-user-id, promise: tokens.sessions}
     promise: tokens.sessions
     overlays: [production, alternatives]
   - name: session-b
@@ -243,6 +246,7 @@ tokens:
     issuer: https://login.example.com
     audience: volundr
     keys: https://login.example.com/keys
+    identity: {header: x-auth-user-id, promise: tokens.sessions}
     promise: tokens.sessions
     overlays: [production, alternatives]
 

@@ -7,6 +7,13 @@ use serde::Deserialize;
 /// The default header for tokens.
 pub const AUTHORIZATION: &str = "Authorization";
 
+/// A request header that names another one. The response of a stand-in has it once for each value of that header, which
+/// shows the [`Identity`] that the stand-in got.
+pub const ECHO_HEADER: &str = "x-gauntlet-echo";
+
+/// The response header that shows that [`ECHO_HEADER`] was understood, even if there is no value.
+pub const ECHOED_HEADER: &str = "x-gauntlet-echoed";
+
 /// A port of a workload that answers certain requests only with a valid token.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -30,9 +37,20 @@ pub struct TokenCheck {
     pub audience: Option<String>,
     /// The location of the issuer's keys (JWKS), as configured in the program that verifies tokens.
     pub keys: Located<String>,
+    /// How the program learns whose token it was.
+    #[serde(default)]
+    pub identity: Option<Identity>,
     pub promise: Ref,
     #[serde(default)]
     pub overlays: Only,
+}
+
+/// A request header that the program trusts. The proxy must set it to the token's subject, whatever the client sent.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Identity {
+    pub header: String,
+    pub promise: Ref,
 }
 
 fn authorization() -> String {

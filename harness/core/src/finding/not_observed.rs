@@ -54,6 +54,12 @@ pub enum NotObserved {
     OneReadyPod,
     /// Requests were sent too slowly to exceed a limit.
     SlowRequests { sent: u32, within_us: u64, per_second: u32 },
+    /// One client cannot exceed this rate limit.
+    RateLimitTooHigh { per_second: u32 },
+    /// The Secrets with the certificates of these hosts are absent or unreadable.
+    CertificatesNotRead { hosts: Vec<String> },
+    /// The server did not report the request headers that reached it, which only a stand-in does.
+    HeaderNotEchoed { header: String },
     /// An idle connection was closed, with the client's error. nginx would have kept it open.
     ConnectionEnded { url: String, message: String },
     /// The image of a job's container determines its user or group, and has no `sleep` to keep it running.

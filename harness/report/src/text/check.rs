@@ -89,6 +89,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::EXPIRED_CERTIFICATE_REFUSED => format!("{of} refuses clients whose certificate has expired"),
         names::FEW_REQUESTS_FAIL => during(&format!("hardly any request to {of} fails")),
         names::HTTPS_REDIRECT => format!("the Ingress {of} redirects HTTP to HTTPS"),
+        names::IDENTITY_FROM_TOKEN => format!("{of} gets the identity in a token, and not one that a client claims"),
         names::INCOMPLETE_BACKUP_REPORTED => during("no incomplete backup reports success"),
         names::INTACT_BACKUP_RESTORES => "the backup is restored once its file is complete again".to_owned(),
         names::INTERRUPTED_RUNS_REPEATED => "a run that a kill interrupts is repeated".to_owned(),

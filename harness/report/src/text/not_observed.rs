@@ -54,6 +54,15 @@ pub fn not_observed(reason: &NotObserved) -> String {
             );
         }
         NotObserved::UndeclaredPorts { ports } => return undeclared(ports),
+        NotObserved::RateLimitTooHigh { per_second } => {
+            return format!("one client cannot exceed the limit of {per_second} requests per second");
+        }
+        NotObserved::CertificatesNotRead { hosts } => {
+            return format!("the Secret with the certificate for {} is absent or cannot be read", list(hosts));
+        }
+        NotObserved::HeaderNotEchoed { header } => {
+            return format!("only a stand-in reports which value of the header {header} reaches it");
+        }
         NotObserved::NoClaim => "there is no PersistentVolumeClaim",
         NotObserved::OneNode => "two nodes are needed, but there is only one",
         NotObserved::OwnerRefused { message } => {

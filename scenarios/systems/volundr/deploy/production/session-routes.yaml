@@ -64,3 +64,5 @@ spec:
         audiences: [volundr]
         remoteJWKS:
           uri: https://login.example.com/keys
+        claimToHeaders:
+          - {header: x-auth-user-id, claim: sub}
