@@ -531,6 +531,8 @@ pub enum VolumeState {
     Open { policy: String, policy_exists: bool },
     /// A pod with the volume did not run on a node on which a pod without it did.
     PodNotRunning { pod: String, after_us: u64, last_seen: String },
+    /// A pod with the volume was scheduled to this node, after the volume was first used on another one.
+    Moved { node: String },
     /// One pod did not read what a pod on another node had written.
     NotShared { reader: String, writer: String, after_us: u64, last_seen: String },
 }

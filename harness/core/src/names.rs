@@ -129,6 +129,7 @@ names! {
     TRANSACTIONS_WHOLE = "transactions-whole",
     TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
     UNAVAILABILITY = "unavailability",
+    VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node",
     VOLUMES_CLOSED = "volumes-closed",
     VOLUMES_RETAINED = "volumes-retained",
     VOLUMES_SHARED = "volumes-shared",

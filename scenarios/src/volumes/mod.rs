@@ -1,11 +1,12 @@
-//! `volumes.promises`: volumes behave as promised, with any provisioner: pods on several nodes share them, their data
-//! outlives their claims, and a policy keeps unauthorized pods out.
+//! `volumes.promises`: volumes behave as promised, with any provisioner: pods on several nodes share them or
+//! they stay on one, their data outlives their claims, and a policy keeps unauthorized pods out.
 //!
 //! The system's volumes are only inspected. Tests use the run's own claims, with the same class and access modes.
 //!
 //! - `own`: the run's test claims and pods
-//! - `shared`, `retained`, `closed`: the three promises
+//! - `shared`, `bound`, `retained`, `closed`: the promises
 
+mod bound;
 mod closed;
 pub(crate) mod own;
 mod retained;
@@ -33,7 +34,7 @@ impl Scenario for VolumesPromises {
     fn info(&self) -> Info {
         Info {
             name: "volumes.promises",
-            summary: "volumes are shared by nodes, outlive their claims and are closed to unauthorized pods, if promised",
+            summary: "volumes are shared by nodes or bound to one, outlive their claims and are closed to unauthorized pods, if promised",
             needs: &[Capability::MakeVolumes],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),
@@ -76,6 +77,9 @@ async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckRe
         if promised.shared {
             results.push(shared::judge(own, &check(names::VOLUMES_SHARED), &claims, number).await?);
         }
+        if promised.bound_to_node {
+            results.push(bound::judge(own, &check(names::VOLUMES_BOUND_TO_NODE), &claims, number).await?);
+        }
         if promised.retained {
             results.push(retained::judge(own, &check(names::VOLUMES_RETAINED), &claims, number).await?);
         }
@@ -90,6 +94,7 @@ async fn look(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<Vec<CheckRe
 fn checks(promised: &VolumePromise) -> impl Iterator<Item = &'static str> {
     let checks = [
         (promised.shared, names::VOLUMES_SHARED),
+        (promised.bound_to_node, names::VOLUMES_BOUND_TO_NODE),
         (promised.retained, names::VOLUMES_RETAINED),
         (promised.closed.is_some(), names::VOLUMES_CLOSED),
     ];

@@ -92,7 +92,8 @@ impl<'a> OwnVolumes<'a> {
         self.ctx.view().wait_for(&what, RUNS_WITHIN, self.ctx.progress(), is_running).await
     }
 
-    fn find(&self, snapshot: &Snapshot, name: &str) -> Option<Arc<Pod>> {
+    /// A test pod by its name.
+    pub fn find(&self, snapshot: &Snapshot, name: &str) -> Option<Arc<Pod>> {
         let is_it = |pod: &&Arc<Pod>| pod.name_any() == name && pod.namespace().as_ref() == Some(&self.namespace);
         snapshot.pods.iter().find(is_it).cloned()
     }

@@ -117,7 +117,7 @@ async fn released(own: &OwnVolumes<'_>, volume: &str) -> Result<bool, String> {
 }
 
 /// Sets the reclaim policy to `Delete` and deletes the claims, so that the provisioner deletes the volume and its data.
-async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), Error> {
+pub async fn reclaim(own: &OwnVolumes<'_>, claim: &str, volume: &str) -> Result<(), Error> {
     own.change_volume(volume, &json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}})).await?;
     for name in [claim.to_owned(), successor(claim)] {
         own.end(&name).await?;

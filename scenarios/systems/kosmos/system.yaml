@@ -76,6 +76,10 @@ promises:
   - id: storage
     says: PostgreSQL has 50Gi and MinIO 100Gi, which outlive their claims
     reference: kosmos.md, Storage Configuration
+  - id: storage.local
+    says: The volumes of PostgreSQL and MinIO are local paths, each on one node
+    reference: kosmos.md, Storage Configuration, Storage Classes
+    overlays: [production, printed, canary]
   - id: edge
     says: The API is reached over HTTPS by its host name, at 100 requests a second, from one origin
     reference: kosmos.md, Ingress Configuration, Traefik IngressRoute
@@ -196,6 +200,11 @@ access:
 
 volumes:
   - {claims: [postgres-data, minio-data], namespace: kosmos-db, retained: true, promise: storage}
+  - claims: [postgres-data, minio-data]
+    namespace: kosmos-db
+    boundToNode: true
+    promise: storage.local
+    overlays: [production, printed, canary]
 
 # The document counts replicas of Zeus alone. Of everything else its diagram shows one, so one is what is held to here.
 workloads:

@@ -4,7 +4,7 @@ use super::model::{Labels, Only, Ref};
 use crate::yaml::Located;
 use serde::Deserialize;
 
-/// Claims, and the promises about their volumes. At least one of `shared`, `retained` and `closed` is set.
+/// Claims, and the promises about their volumes. At least one of `shared`, `boundToNode`, `retained` and `closed` is set.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct VolumePromise {
@@ -14,6 +14,9 @@ pub struct VolumePromise {
     /// Pods on several nodes write to a volume at the same time.
     #[serde(default)]
     pub shared: bool,
+    /// A volume is on one node, and its pods run only there.
+    #[serde(default)]
+    pub bound_to_node: bool,
     /// The data stays when its claim is deleted.
     #[serde(default)]
     pub retained: bool,

@@ -172,6 +172,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::WRITES_NEED_QUORUM => during(&format!("{of} acknowledges no write")),
         names::WORKLOAD_STARTS => format!("{of} starts and becomes ready"),
         names::VOLUMES_CLOSED => format!("unrelated pods cannot mount the volumes {of}"),
+        names::VOLUMES_BOUND_TO_NODE => format!("the volumes {of} keep their pods on one node"),
         names::VOLUMES_RETAINED => format!("the data of the volumes {of} outlives their claims"),
         names::VOLUMES_SHARED => format!("pods on several nodes write to the volumes {of}"),
         names::UNAVAILABILITY => during(&format!("{of} is not unavailable for too long")),

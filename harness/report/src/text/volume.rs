@@ -6,6 +6,7 @@ use gauntlet_core::finding::VolumeState;
 /// Describes the volume's state in one sentence.
 pub fn volume(state: &VolumeState) -> String {
     match state {
+        VolumeState::Moved { node } => format!("a pod took the volume to another node, {node}"),
         VolumeState::Deleted => "the volume was deleted with its claim".to_owned(),
         VolumeState::DataLost { written, read: Some(read) } => format!("a file has {read:?} in place of {written:?}"),
         VolumeState::DataLost { read: None, .. } => "the volume exists, but its files are gone".to_owned(),

@@ -96,11 +96,11 @@ fn document(findings: &mut Findings<'_>) {
 /// An entry that promises nothing would hold whatever the volumes do.
 fn volumes(findings: &mut Findings<'_>) {
     for entry in &findings.contract.volumes {
-        if !entry.shared && !entry.retained && entry.closed.is_none() {
+        if !entry.shared && !entry.bound_to_node && !entry.retained && entry.closed.is_none() {
             findings.add_hinted(
                 &entry.namespace,
                 "this entry promises nothing about its volumes",
-                "add `shared: true`, `retained: true` or `closed`",
+                "add `shared: true`, `boundToNode: true`, `retained: true` or `closed`",
             );
         }
         if entry.claims.is_empty() {

@@ -1,0 +1,139 @@
+//! Checks that a volume is bound to one node: the scheduler places its pod on no other, and on that node the pod finds
+//! its data again. So a workload with such a volume runs nowhere while its node is lost or drained.
+
+use super::own::OwnVolumes;
+use super::retained::reclaim;
+use super::{differing, one_of_each_class};
+use gauntlet_cluster::access::RUN_LABEL;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::finding::{NotObserved, PropertyDifference, VolumeState};
+use gauntlet_core::{Check, CheckResult, Error, Finding};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::ResourceExt;
+use serde_json::json;
+use std::time::Duration;
+
+/// How many other nodes are tried. One may be in another zone, which keeps a zonal disk away as well.
+const OTHER_NODES: usize = 3;
+
+const DECIDED_WITHIN: Duration = Duration::from_secs(60);
+
+/// The scheduler's reason for a node that a volume is not on, in its two wordings.
+const CONFLICTS: [&str; 2] = ["volume node affinity conflict", "PersistentVolume's node affinity"];
+
+const NOTE: &str = "gauntlet";
+
+/// `number` keeps the names of this promise's test objects unique.
+pub async fn judge(
+    own: &OwnVolumes<'_>,
+    check: &Check,
+    claims: &[PersistentVolumeClaim],
+    number: usize,
+) -> Result<CheckResult, Error> {
+    let differences = without_affinity(own, claims).await?;
+    if !differences.is_empty() {
+        return Ok(differing(check, differences));
+    }
+    let Some((node, others)) = own.ctx.cluster().workers().split_first().filter(|(_, others)| !others.is_empty())
+    else {
+        return Ok(check.unknown(Finding::not_observed(NotObserved::OneNode)));
+    };
+    for (place, like) in one_of_each_class(claims).into_iter().enumerate() {
+        let claim = format!("bound-{number}-{place}");
+        own.claim(&claim, like, None).await?;
+        own.pod(&claim, Some(&claim), Some(node)).await?;
+        let stayed = stay(own, check, &claim, others).await;
+        if let Ok(volume) = own.volume_of(&claim).await {
+            reclaim(own, &claim, &volume).await?;
+        }
+        if let Some(result) = stayed? {
+            return Ok(result);
+        }
+    }
+    Ok(check.held(Finding::AsExpected))
+}
+
+/// A difference for each of the system's volumes that any node may use.
+async fn without_affinity(
+    own: &OwnVolumes<'_>,
+    claims: &[PersistentVolumeClaim],
+) -> Result<Vec<PropertyDifference>, Error> {
+    let mut differences = Vec::new();
+    for claim in claims {
+        let Some(name) = claim.spec.as_ref().and_then(|spec| spec.volume_name.as_ref()) else { continue };
+        let volume = own.volume(name).await?;
+        if volume.and_then(|volume| volume.spec?.node_affinity?.required).is_none() {
+            let property = format!("nodeAffinity of the volume of {}", claim.name_any());
+            differences.push(PropertyDifference::missing(property));
+        }
+    }
+    Ok(differences)
+}
+
+/// Recreates the claim's pod for other nodes, then for any node. Returns a result only if the check is broken or unknown.
+async fn stay(
+    own: &OwnVolumes<'_>,
+    check: &Check,
+    claim: &str,
+    others: &[String],
+) -> Result<Option<CheckResult>, Error> {
+    let broken = |state| Ok(Some(check.broken(Finding::Volume { state })));
+    if let Err(late) = own.runs(claim).await {
+        return Ok(Some(check.unknown(late.finding(None))));
+    }
+    // Cleanup finds the volume by this label.
+    own.change_volume(&own.volume_of(claim).await?, &json!({"metadata": {"labels": {RUN_LABEL: own.ctx.run}}})).await?;
+    own.write(claim, NOTE, claim).await?;
+    for node in others.iter().take(OTHER_NODES) {
+        own.end(claim).await?;
+        own.pod(claim, Some(claim), Some(node)).await?;
+        let look = |snapshot: &Snapshot| is_scheduled(&*own.find(snapshot, claim).ok_or("it does not exist")?);
+        let what = format!("the scheduler to decide on {claim}");
+        match own.ctx.view().wait_for(&what, DECIDED_WITHIN, own.ctx.progress(), look).await {
+            Ok(false) => {}
+            Ok(true) => return broken(VolumeState::Moved { node: node.clone() }),
+            Err(late) => return Ok(Some(check.unknown(late.finding(None)))),
+        }
+    }
+    own.end(claim).await?;
+    own.pod(claim, Some(claim), None).await?;
+    if let Err(late) = own.runs(claim).await {
+        return Ok(Some(check.unknown(late.finding(None))));
+    }
+    match own.read(claim, NOTE).await? {
+        Some(text) if text == claim => Ok(None),
+        read => broken(VolumeState::DataLost { written: claim.to_owned(), read }),
+    }
+}
+
+/// `Ok(true)` if the pod has a node, `Ok(false)` if its volume keeps it from one. The error is any other state.
+fn is_scheduled(pod: &Pod) -> Result<bool, String> {
+    if pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()) {
+        return Ok(true);
+    }
+    let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
+    let message = conditions.find(|it| it.type_ == "PodScheduled").and_then(|it| it.message.as_deref());
+    match message {
+        Some(message) if CONFLICTS.iter().any(|conflict| message.contains(conflict)) => Ok(false),
+        message => Err(message.unwrap_or("it is pending").to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_conflict_of_the_volume_shows_that_it_is_bound() {
+        for (node, message, expected) in [
+            (Some("b"), "", Some(true)),
+            (None, "0/3 nodes are available: 1 node(s) had volume node affinity conflict", Some(false)),
+            (None, "0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity", Some(false)),
+            (None, "0/3 nodes are available: 1 Too many pods, 2 node(s) didn't match Pod's node affinity", None),
+        ] {
+            let conditions = json!([{"type": "PodScheduled", "status": "False", "message": message}]);
+            let pod = json!({"spec": {"nodeName": node, "containers": []}, "status": {"conditions": conditions}});
+            assert_eq!(is_scheduled(&serde_json::from_value(pod).unwrap()).ok(), expected, "{message}");
+        }
+    }
+}
