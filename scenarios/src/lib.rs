@@ -14,6 +14,7 @@
 //! - [`network`]: connectivity between pods
 //! - [`security`]: privileges of pods and their service accounts
 //! - [`volumes`]: volume sharing, and retention after a claim is deleted
+//! - [`sse`]: server-sent events of each pod
 //! - [`monitoring`]: Prometheus targets, metrics and alerts
 //! - [`ingress`]: routing of external traffic
 //! - [`node`]: losing nodes and zones
@@ -44,6 +45,7 @@ pub mod registry;
 pub mod replacement;
 pub mod running;
 pub mod security;
+pub mod sse;
 pub mod steps;
 pub mod troubleshooting;
 mod untested;

@@ -16,6 +16,7 @@ use crate::procedures::ProceduresPrinted;
 use crate::redis::Failover;
 use crate::replacement::{PodKill, ReleaseMigrate, ReleaseMigration, ReleaseRestart, ReleaseRollback, ReleaseUpgrade};
 use crate::security::{SecurityAccess, SecurityPods, SecurityTls, SecurityTokens};
+use crate::sse::SseStreams;
 use crate::troubleshooting::TroubleshootingSymptoms;
 use crate::volumes::VolumesPromises;
 use crate::worker::WorkerLoss;
@@ -32,6 +33,7 @@ pub fn all() -> Vec<&'static dyn Scenario> {
         &SecurityTls,
         &SecurityTokens,
         &VolumesPromises,
+        &SseStreams,
         &IngressRoutes,
         &MonitoringScrape,
         &NetworkMatrix,

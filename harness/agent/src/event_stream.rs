@@ -1,30 +1,121 @@
-//! Server-sent events for stand-ins: a stream that stays open and sends periodic events.
+//! Server-sent events for stand-ins: a stream that stays open, with a heartbeat and an event for each accepted job.
+//!
+//! Events reach the streams of the pod that accepted the job. With a Redis, they reach those of all pods through one of
+//! its channels instead. No event is kept for a client that connects later.
 
 use std::convert::Infallible;
 use std::time::Duration;
 
+use anyhow::{Result, anyhow, bail};
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
 use axum::response::Response;
-use futures::stream;
+use futures::stream::{self, StreamExt};
 use http::header;
+use redis::AsyncCommands;
+use tokio::sync::broadcast::{Receiver, Sender};
 
 pub const CONTENT_TYPE: &str = "text/event-stream";
 
-/// Interval between events.
+/// Interval between heartbeats, and between attempts to reach Redis.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Answers a request for a stream of events; `None` for any other.
-pub fn stream(request: &Request) -> Option<Response> {
-    let accepted = request.headers().get(header::ACCEPT)?.to_str().ok()?;
-    if !accepted.contains(CONTENT_TYPE) {
-        return None;
+/// How many events a slow reader may fall behind before it misses some.
+const BACKLOG: usize = 256;
+
+const CHANNEL: &str = "gauntlet-jobs";
+
+/// The broadcaster of one pod.
+#[derive(Clone)]
+pub struct Events {
+    announced: Sender<String>,
+    /// What streams get. Without a Redis, this is `announced`.
+    delivered: Sender<String>,
+}
+
+impl Default for Events {
+    fn default() -> Self {
+        let announced = Sender::new(BACKLOG);
+        Self { delivered: announced.clone(), announced }
     }
-    let events = stream::unfold(0_u64, |number| async move {
-        if number > 0 {
-            tokio::time::sleep(PAUSE).await;
+}
+
+impl Events {
+    /// A broadcaster whose events pass through the Redis at `url`. Those announced while it is unreachable are lost.
+    ///
+    /// # Errors
+    /// The URL is invalid.
+    pub fn shared(url: &str) -> Result<Self> {
+        // The URL may contain a password.
+        let client = redis::Client::open(url).map_err(|_| anyhow!("the address for events is not a URL of Redis"))?;
+        let events = Self { announced: Sender::new(BACKLOG), delivered: Sender::new(BACKLOG) };
+        let relayed = events.clone();
+        tokio::spawn(async move {
+            loop {
+                let Err(error) = relayed.relay(&client).await;
+                tracing::warn!("events cannot be shared, retrying: {error:#}");
+                tokio::time::sleep(PAUSE).await;
+            }
+        });
+        Ok(events)
+    }
+
+    /// Publishes this pod's events and delivers those of all pods, until a connection fails.
+    async fn relay(&self, client: &redis::Client) -> Result<Infallible> {
+        let mut subscription = client.get_async_pubsub().await?;
+        subscription.subscribe(CHANNEL).await?;
+        let mut connection = client.get_multiplexed_async_connection().await?;
+        let (mut published, mut announced) = (subscription.into_on_message(), self.announced.subscribe());
+        loop {
+            tokio::select! {
+                job = announced.recv() => connection.publish::<_, _, ()>(CHANNEL, job?).await?,
+                message = published.next() => {
+                    let Some(message) = message else { bail!("Redis has closed the subscription") };
+                    // Fails only if no stream is open.
+                    let _ = self.delivered.send(message.get_payload()?);
+                }
+            }
         }
-        Some((Ok::<_, Infallible>(Bytes::from(format!("id: {number}\ndata: here\n\n"))), number + 1))
-    });
-    Response::builder().header(header::CONTENT_TYPE, CONTENT_TYPE).body(Body::from_stream(events)).ok()
+    }
+
+    /// Sends an event with the id of a job.
+    pub fn announce(&self, job: &str) {
+        // Fails only if nothing listens.
+        let _ = self.announced.send(job.to_owned());
+    }
+
+    /// Answers a request for a stream of events; `None` for any other.
+    pub fn stream(&self, request: &Request) -> Option<Response> {
+        let accepted = request.headers().get(header::ACCEPT)?.to_str().ok()?;
+        if !accepted.contains(CONTENT_TYPE) {
+            return None;
+        }
+        let heartbeats = stream::unfold(0_u64, |number| async move {
+            if number > 0 {
+                tokio::time::sleep(PAUSE).await;
+            }
+            Some((format!("id: {number}\ndata: here\n\n"), number + 1))
+        });
+        let jobs = stream::unfold(self.delivered.subscribe(), |mut jobs: Receiver<String>| async move {
+            Some((format!("event: job\ndata: {}\n\n", jobs.recv().await.ok()?), jobs))
+        });
+        let events = stream::select(heartbeats, jobs).map(|event| Ok::<_, Infallible>(Bytes::from(event)));
+        Response::builder().header(header::CONTENT_TYPE, CONTENT_TYPE).body(Body::from_stream(events)).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_stream_gets_the_jobs_that_are_announced_after_it_was_opened() {
+        let events = Events::default();
+        events.announce("before");
+        let request = Request::builder().header(header::ACCEPT, CONTENT_TYPE).body(Body::empty()).unwrap();
+        let body = events.stream(&request).unwrap().into_body().into_data_stream();
+        events.announce("after");
+        let first: Vec<Bytes> = body.take(2).map(Result::unwrap).collect().await;
+        assert_eq!(first, ["id: 0\ndata: here\n\n", "event: job\ndata: after\n\n"]);
+    }
 }

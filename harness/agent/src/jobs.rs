@@ -28,7 +28,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use axum::{Json, Router};
+use axum::{Extension, Json, Router};
 use futures::future::join;
 use futures::stream::{self, StreamExt};
 use serde_json::json;
@@ -38,6 +38,7 @@ use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
+use crate::event_stream::Events;
 use crate::postgres_link::{self, with_cause};
 use crate::settings::{env, millis};
 
@@ -153,19 +154,28 @@ impl Jobs {
 }
 
 /// `POST /api/v1/jobs` submits a job, whose id is the `Idempotency-Key` or a new UUID. `GET /api/v1/jobs/{id}` returns
-/// its status.
-pub fn api(jobs: Jobs) -> Router {
-    Router::new().route("/api/v1/jobs", post(submit)).route("/api/v1/jobs/{id}", get(show)).with_state(jobs)
+/// its status. The id of each accepted job is announced to `events`.
+pub fn api(jobs: Jobs, events: Events) -> Router {
+    let routes = Router::new().route("/api/v1/jobs", post(submit)).route("/api/v1/jobs/{id}", get(show));
+    routes.layer(Extension(events)).with_state(jobs)
 }
 
-async fn submit(State(jobs): State<Jobs>, headers: HeaderMap, _: Bytes) -> Response {
+async fn submit(
+    State(jobs): State<Jobs>,
+    Extension(events): Extension<Events>,
+    headers: HeaderMap,
+    _: Bytes,
+) -> Response {
     let id = match headers.get("idempotency-key").map(|key| key.to_str()) {
         Some(Ok(key)) if is_word(key) => key.to_owned(),
         Some(_) => return refuse(StatusCode::BAD_REQUEST, "Idempotency-Key must be letters, digits, '-' or '_'"),
         None => uuid::Uuid::new_v4().to_string(),
     };
     match jobs.accept(&id).await {
-        Ok(()) => (StatusCode::ACCEPTED, Json(json!({"id": id}))).into_response(),
+        Ok(()) => {
+            events.announce(&id);
+            (StatusCode::ACCEPTED, Json(json!({"id": id}))).into_response()
+        }
         Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, &format!("{error:#}")),
     }
 }

@@ -13,9 +13,12 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use axum::Router;
 use axum::extract::Request;
+use axum::response::IntoResponse;
 use clap::Args;
 use futures::future::try_join_all;
 use futures::stream::{self, BoxStream, StreamExt};
+use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER};
+use http::HeaderMap;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tonic::{Request as GrpcRequest, Response, Status};
@@ -23,10 +26,11 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
+use crate::event_stream::Events;
 use crate::jobs::{self, Jobs, Worker};
 use crate::lifecycle::LastClient;
 use crate::tls_or_plain::TlsOrPlain;
-use crate::{event_stream, http_server, lifecycle, migrations, settings, websocket};
+use crate::{http_server, lifecycle, migrations, settings, websocket};
 
 /// Prometheus parses this as a comment with no metrics.
 const ANSWER: &str = "# a stand-in that only answers\n";
@@ -50,6 +54,9 @@ pub struct ListenerArgs {
     /// Accept jobs into PostgreSQL: the variable that holds its URL, or a URL with `{NAME}` placeholders for variables.
     #[arg(long, value_name = "VARIABLE")]
     accepts_jobs: Option<String>,
+    /// Share the events of accepted jobs with other pods, if this variable holds the URL of a Redis.
+    #[arg(long, value_name = "VARIABLE")]
+    announces_jobs: Option<String>,
     /// Execute jobs from PostgreSQL, specified as for --accepts-jobs.
     #[arg(long, value_name = "VARIABLE")]
     does_jobs: Option<String>,
@@ -79,7 +86,11 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown));
     }
     let router = match (&args.accepts_jobs, &args.answers_with) {
-        (Some(variable), _) => router().merge(jobs::api(Jobs::of(variable)?)),
+        (Some(variable), _) => {
+            let broker = args.announces_jobs.as_deref().and_then(settings::env);
+            let events = broker.map_or_else(|| Ok(Events::default()), |url| Events::shared(&url))?;
+            router_with(events.clone()).merge(jobs::api(Jobs::of(variable)?, events))
+        }
         (None, Some(file)) => {
             let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
             Router::new().fallback(move || std::future::ready(text.clone()))
@@ -102,14 +113,32 @@ async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastC
 
 /// The stand-in's routes.
 pub fn router() -> Router {
-    let answer = |request: Request| async move {
+    router_with(Events::default())
+}
+
+fn router_with(events: Events) -> Router {
+    let answer = move |request: Request| async move {
+        if let Some(headers) = echo(request.headers()) {
+            return Ok((headers, ANSWER).into_response());
+        }
         let delay = request.headers().get(DELAY_HEADER).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
         if let Some(seconds) = delay {
             tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
         }
-        event_stream::stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER)
+        events.stream(&request).or_else(|| websocket::echo(request)).ok_or(ANSWER)
     };
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
+}
+
+/// The response headers for a request with [`ECHO_HEADER`].
+fn echo(request: &HeaderMap) -> Option<HeaderMap> {
+    let name = request.get(ECHO_HEADER)?;
+    let mut response = HeaderMap::new();
+    response.insert(ECHOED_HEADER, name.clone());
+    for value in request.get_all(name.to_str().ok()?) {
+        response.append(ECHO_HEADER, value.clone());
+    }
+    Some(response)
 }
 
 /// Reports every service as `SERVING`, since the real program's services are unknown.

@@ -69,6 +69,8 @@ pub enum ContractEntry {
     /// An image that migrates a database.
     DatabaseMigration,
     Drain,
+    /// A pipeline with server-sent events.
+    EventStreams,
     /// The steps from another overlay to this one.
     Migrations,
     Monitoring,

@@ -46,6 +46,8 @@ names! {
     DRAIN_COMPLETES = "drain-completes",
     EMPTY_BACKUP_REFUSED = "empty-backup-refused",
     ENOUGH_MEMORY = "enough-memory",
+    EVENTS_DELIVERED = "events-delivered",
+    EVENT_STREAM_STAYS = "event-stream-stays",
     EVICTED_PODS_RETURN = "evicted-pods-return",
     EVICTION_GRANTED = "eviction-granted",
     EVICTION_REFUSED = "eviction-refused",

@@ -130,6 +130,11 @@ promises:
   - id: sessions
     says: Each session has one Skuld broker
     reference: volundr.md, Scaling
+  - id: events.instance
+    says: Each replica streams its own events to the clients that are connected to it
+    reference: volundr.md, Scaling
+    enforcedBy: volundr-api
+    overlays: [production]
   - id: events.sticky
     says: With several replicas, sticky sessions keep a client at the replica that streams to it
     reference: volundr.md, Scaling
@@ -185,6 +190,7 @@ images:
     runs: {listener: [8080]}
     jobs:
       accept: &database "postgresql://{DATABASE_USERNAME}:{DATABASE_PASSWORD}@{DATABASE_HOST}:{DATABASE_PORT}/{DATABASE_NAME}"
+      announce: EVENTS_URL
       do: *database
   - name: volundr-migrations
     runs: {listener: []}
@@ -381,7 +387,19 @@ pipelines:
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
-    overlays: [production, alternatives]
+    events: {port: 8000, path: /api/v1/volundr/sessions/stream, reach: own-pod, promise: events.instance}
+    overlays: [production]
+  - name: sessions
+    workload: volundr
+    workers: [volundr]
+    submitUrl: http://volundr.volundr.svc:8000/api/v1/jobs
+    statusUrl: http://volundr.volundr.svc:8000/api/v1/jobs/{id}
+    token: user
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    events: {port: 8000, path: /api/v1/volundr/sessions/stream, reach: all-pods, promise: events.shared}
+    overlays: [alternatives]
   - name: sessions
     workload: volundr
     workers: [volundr]

@@ -59,7 +59,7 @@ pub const ALL: &[Part] = &[
     part("ledger", SHORT, &["postgres.failover"]),
     part("guestbook", SHORT, &["release.restart", "drain.nodes"]),
     part("kosmos", SHORT, &[]),
-    part("volundr", SHORT, &["security.tokens", "volumes.promises"]),
+    part("volundr", SHORT, &["security.tokens", "volumes.promises", "sse.streams"]),
     part("kosmos-control-plane", SHORT, &[]),
     part("nexus", SHORT, &[]),
     part("cordum", "stores", &["drain.quorum", "nats.quorum-loss", "nats.partition", "backup.nats", "backup.faulty"]),

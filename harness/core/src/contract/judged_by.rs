@@ -62,7 +62,8 @@ impl Deployment<'_> {
         let symptoms = self.troubleshooting().map(|it| (Some(&it.promise), "troubleshooting.symptoms"));
         let procedures = self.procedures().map(|it| (Some(&it.promise), "procedures.printed"));
         let access = self.access().map(|it| (Some(&it.promise), "security.access"));
-        let tokens = self.tokens().map(|it| (Some(&it.promise), "security.tokens"));
+        let identities = self.tokens().filter_map(|it| Some(&it.identity.as_ref()?.promise));
+        let tokens = self.tokens().map(|it| &it.promise).chain(identities).map(|it| (Some(it), "security.tokens"));
         let judged =
             access.chain(tokens).chain(security).chain(replicas).chain(network).chain(monitoring).chain(ingresses);
         judged
@@ -107,6 +108,7 @@ impl Deployment<'_> {
         let rollouts = self.endpoints().filter_map(|it| it.rollouts.as_ref());
         let rollouts = rollouts.map(|it| (Some(&it.promise), "release.restart"));
         let pipelines = self.pipelines().map(|it| (it.promise.as_ref(), "worker.loss"));
+        let events = self.pipelines().filter_map(|it| it.events.as_ref()).map(|it| (Some(&it.promise), "sse.streams"));
         let quorums = self.quorums().map(|it| (Some(&it.promise), "drain.quorum"));
         let kept = self.quorums().filter(|it| it.during_rollouts).map(|it| (Some(&it.promise), "release.restart"));
         let zones = self.quorums().filter(|it| it.after_zone_loss).map(|it| (Some(&it.promise), "zone.loss"));
@@ -121,7 +123,7 @@ impl Deployment<'_> {
             Some((Some(&it.promise), judges_of_store(&store.kind).0))
         });
         let judged = endpoints.chain(rollouts).chain(pipelines).chain(quorums).chain(kept).chain(zones).chain(drain);
-        judged.chain(jobs).chain(failovers).chain(consensus).collect()
+        judged.chain(jobs).chain(events).chain(failovers).chain(consensus).collect()
     }
 }
 

@@ -53,9 +53,31 @@ pub struct Pipeline {
     /// The time from acceptance to completion of a job, without faults.
     pub done_within: HumanDuration,
     #[serde(default)]
+    pub events: Option<EventStream>,
+    #[serde(default)]
     pub promise: Option<Ref>,
     #[serde(default)]
     pub overlays: Only,
+}
+
+/// A stream of server-sent events on each pod that accepts jobs. An event contains the id of its job.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct EventStream {
+    /// The port of the pods that serves the stream, and the path of the pipeline's `submit_url`.
+    pub port: u16,
+    pub path: String,
+    pub reach: Reach,
+    pub promise: Ref,
+}
+
+/// The streams that must get the event of a job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reach {
+    /// Those of the pod that accepted it.
+    OwnPod,
+    AllPods,
 }
 
 /// The limits that promises set to faults and to drains.

@@ -209,6 +209,9 @@ impl NearestProgram {
 pub enum JobPart {
     /// Accepts jobs from clients.
     Accept(String),
+    /// Announces accepted jobs to the event streams of all pods. Its variable has the URL of a Redis; where that is not
+    /// set, only the streams of the accepting pod get the event.
+    Announce(String),
     /// Executes jobs.
     Do(String),
     /// Migrates the database, in containers that run to completion: Jobs and init containers.
@@ -224,6 +227,7 @@ impl JobPart {
     fn does(&self) -> &'static str {
         match self {
             Self::Accept(_) => "accepts jobs",
+            Self::Announce(_) => "announces them",
             Self::Do(_) => "does jobs",
             Self::Migrate(_) => "makes migrations of its own",
         }
@@ -236,11 +240,17 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::
     #[serde(deny_unknown_fields)]
     struct Parts {
         accept: Option<String>,
+        announce: Option<String>,
         r#do: Option<String>,
         migrate: Option<String>,
     }
-    let Parts { accept, r#do, migrate } = Parts::deserialize(deserializer)?;
-    let parts = [accept.map(JobPart::Accept), r#do.map(JobPart::Do), migrate.map(JobPart::Migrate)];
+    let Parts { accept, announce, r#do, migrate } = Parts::deserialize(deserializer)?;
+    let parts = [
+        accept.map(JobPart::Accept),
+        announce.map(JobPart::Announce),
+        r#do.map(JobPart::Do),
+        migrate.map(JobPart::Migrate),
+    ];
     Ok(parts.into_iter().flatten().collect())
 }
 

@@ -81,6 +81,8 @@ pub(super) fn expected(check: &Check) -> String {
         names::DATA_RESTORED => after("everything acknowledged before the backup is restored"),
         names::DATA_UNREADABLE => during("not all data can be read"),
         names::DRAIN_COMPLETES => format!("draining {of} completes"),
+        names::EVENTS_DELIVERED => format!("the event streams of {of} announce its jobs"),
+        names::EVENT_STREAM_STAYS => format!("the event streams of {of} stay open"),
         names::EVICTED_PODS_RETURN => format!("evicted pods of {of} become ready again"),
         names::EMPTY_BACKUP_REFUSED => "a restore from an empty file does not report success".to_owned(),
         names::ENOUGH_MEMORY => during(&format!("no container of {of} is OOM-killed")),

@@ -62,6 +62,7 @@ fn not_in_contract(entry: ContractEntry) -> &'static str {
         ContractEntry::Monitoring => "the contract promises no monitoring",
         ContractEntry::Network => "this overlay promises nothing about network connectivity",
         ContractEntry::NetworkRestrictions => "the contract restricts no ingress or egress",
+        ContractEntry::EventStreams => "no pipeline of the contract has `events`",
         ContractEntry::PodSecurity => "the contract promises no security of pods",
         ContractEntry::Procedures => "the contract lists no `procedures`",
         ContractEntry::Tokens => "the contract does not say which requests need a token",

@@ -209,7 +209,16 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::PERMISSIONS, Finding::Conformance { properties, differences }) => {
             format!("{of} has other permissions than promised: {}", conformance(properties, differences))
         }
-        (names::VOLUMES_CLOSED | names::VOLUMES_RETAINED | names::VOLUMES_SHARED, finding) => {
+        (
+            names::EVENTS_DELIVERED
+            | names::EVENT_STREAM_STAYS
+            | names::IDENTITY_FROM_TOKEN
+            | names::VOLUMES_BOUND_TO_NODE
+            | names::VOLUMES_CLOSED
+            | names::VOLUMES_RETAINED
+            | names::VOLUMES_SHARED,
+            finding,
+        ) => {
             format!("it is not true that {}: {}", expected(check), self::finding(finding))
         }
         (_, Finding::NamesNotCovered { certificates }) => names_not_covered(certificates),

@@ -131,6 +131,8 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.migrations.iter().map(|x| &x.promise))
         .chain(c.access.iter().map(|x| &x.promise))
         .chain(c.tokens.iter().map(|x| &x.promise))
+        .chain(c.tokens.iter().filter_map(|x| x.identity.as_ref()).map(|x| &x.promise))
+        .chain(c.pipelines.iter().filter_map(|x| x.events.as_ref()).map(|x| &x.promise))
         .chain(c.volumes.iter().map(|x| &x.promise))
         .chain(c.network.iter().map(|x| &x.promise))
         .chain(c.nodes.iter().map(|x| &x.promise))

@@ -1,0 +1,222 @@
+//! `sse.streams`: a stream of server-sent events is opened on every pod of a pipeline, over forwarded ports. The streams
+//! must stay open. Then each pod gets a job, whose event must reach the streams that the contract names.
+
+use futures::future::{join_all, try_join_all};
+use gauntlet_cluster::forward::{self, Port, Streamed};
+use gauntlet_cluster::ready;
+use gauntlet_cluster::tokens::{self, Flaw};
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::{EventStream, Pipeline, Reach};
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::event::Phase;
+use gauntlet_core::finding::{NotObserved, PropertyDifference};
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_engine::{Scenario, ScenarioContext};
+use http::request::Builder;
+use http::{Request, Uri, header};
+use kube::ResourceExt;
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long streams must stay open. By default Envoy ends every response after 15 s.
+const OPEN_FOR: Duration = Duration::from_secs(20);
+
+/// Timeout of a request, and of an event after its job was accepted.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+
+pub struct SseStreams;
+
+impl Scenario for SseStreams {
+    fn info(&self) -> Info {
+        Info {
+            name: "sse.streams",
+            summary: "every pod streams server-sent events: streams stay open, and announce the jobs of that pod or of all",
+            needs: &[],
+            cluster: ClusterNeed::Shared,
+            deadline: HumanDuration::from_secs(420),
+        }
+    }
+
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        let promised = deployment.pipelines().find(|pipeline| pipeline.events.is_some());
+        promised.map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::EventStreams })
+    }
+
+    fn disturbs_nothing(&self) -> bool {
+        true
+    }
+
+    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        ctx.without_fault();
+        ctx.phase(Phase::Observe);
+        ctx.view().complete().await;
+        for pipeline in ctx.deployment().pipelines() {
+            if let Some(events) = &pipeline.events {
+                Streams { ctx, pipeline, events }.judge().await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The streams of one pipeline.
+struct Streams<'a> {
+    ctx: &'a ScenarioContext,
+    pipeline: &'a Pipeline,
+    events: &'a EventStream,
+}
+
+impl Streams<'_> {
+    /// # Errors
+    /// A stream could not be opened, or a job was not accepted.
+    async fn judge(&self) -> Result<(), Error> {
+        let (ctx, reach) = (self.ctx, self.events.reach);
+        let pods = self.ready_pods();
+        let ports: Vec<Port<'_>> =
+            pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: self.events.port }).collect();
+        let delivered = self.check(names::EVENTS_DELIVERED);
+        if let Some(reason) = too_few(ports.len(), reach) {
+            ctx.record(delivered.unknown(Finding::not_observed(reason)));
+            return Ok(());
+        }
+        let mut streams = try_join_all(ports.iter().map(|port| self.open(*port))).await?;
+        let ends = join_all(streams.iter_mut().map(|stream| timeout(OPEN_FOR, read(stream, |_| false)))).await;
+        let open = ports.iter().zip(&ends).map(|(port, end)| {
+            (format!("an open stream of {} after {}", port.pod, HumanDuration(OPEN_FOR)), end.is_err())
+        });
+        ctx.record(all_present(&self.check(names::EVENT_STREAM_STAYS), open));
+        if ends.iter().any(Result::is_ok) {
+            return Ok(());
+        }
+        let jobs = try_join_all(ports.iter().map(|port| self.submit(*port))).await?;
+        let jobs: Vec<(&str, String)> = ports.iter().map(|port| port.pod).zip(jobs).collect();
+        let seen =
+            join_all(ports.iter().zip(&mut streams).map(|(port, it)| arrivals(it, port.pod, &jobs, reach))).await;
+        ctx.record(all_present(&delivered, seen.into_iter().flatten()));
+        Ok(())
+    }
+
+    fn check(&self, name: &str) -> Check {
+        let check = self.ctx.check(name, self.events.promise.as_str());
+        check.about(Subject::workload(self.pipeline.workload.as_str())).when(Situation::NoFault)
+    }
+
+    /// The namespace and name of each pod that accepts jobs.
+    fn ready_pods(&self) -> Vec<(String, String)> {
+        let workload = self.ctx.deployment().workload(self.pipeline.workload.as_str());
+        let pods = workload.map(|workload| ready::pods_of(workload, &self.ctx.view().snapshot())).unwrap_or_default();
+        let serving = pods.iter().filter(|pod| ready::is_ready(pod) && pod.metadata.deletion_timestamp.is_none());
+        serving.map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect()
+    }
+
+    async fn open(&self, port: Port<'_>) -> Result<Streamed, Error> {
+        self.send(port, Request::get(&self.events.path).header(header::ACCEPT, "text/event-stream")).await
+    }
+
+    /// Submits a job to one pod, and returns its id.
+    async fn submit(&self, port: Port<'_>) -> Result<String, Error> {
+        let url = &self.pipeline.submit_url;
+        let uri: Uri = url.parse().map_err(|error| Error::harness(format!("cannot submit a job to {url}: {error}")))?;
+        let mut answer = self.send(port, Request::post(uri.path())).await?;
+        let body = timeout(ANSWERS_WITHIN, read(&mut answer, |_| false)).await.unwrap_or_default();
+        let id = serde_json::from_str::<Value>(&body).ok().and_then(|body| Some(body["id"].as_str()?.to_owned()));
+        id.filter(|id| !id.is_empty()).ok_or_else(|| Error::harness(format!("{port} accepted a job without an `id`")))
+    }
+
+    /// Sends a request with the pipeline's token, if it has one. Any status but success is an error.
+    async fn send(&self, port: Port<'_>, mut request: Builder) -> Result<Streamed, Error> {
+        let name = self.pipeline.token.as_ref().map(|token| token.as_str());
+        if let Some(token) = self.ctx.deployment().tokens().find(|token| Some(token.name.as_str()) == name) {
+            request = request.header(&token.header, token.header_value(&tokens::own()?.token(token, Flaw::None)?));
+        }
+        let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
+        let answer = forward::send(self.ctx.access(), port, request, ANSWERS_WITHIN).await?;
+        match answer.status {
+            200..300 => Ok(answer),
+            status => Err(Error::harness(format!("{port} answered a request for {path} with status {status}"))),
+        }
+    }
+}
+
+/// Why this many pods cannot show the promised reach.
+fn too_few(pods: usize, reach: Reach) -> Option<NotObserved> {
+    match (pods, reach) {
+        (0, _) => Some(NotObserved::NoReadyPod),
+        (1, Reach::AllPods) => Some(NotObserved::OneReadyPod),
+        _ => None,
+    }
+}
+
+/// Reads a body until it ends or the text so far is enough.
+async fn read(stream: &mut Streamed, mut is_enough: impl FnMut(&str) -> bool) -> String {
+    let mut text = String::new();
+    while let Some(part) = stream.next().await {
+        text.push_str(&String::from_utf8_lossy(&part));
+        if is_enough(&text) {
+            break;
+        }
+    }
+    text
+}
+
+/// Each event that the stream of `pod` must get, and whether it did. `jobs` has each pod with the id of its job.
+async fn arrivals(stream: &mut Streamed, pod: &str, jobs: &[(&str, String)], reach: Reach) -> Vec<(String, bool)> {
+    let mut seen = due("", pod, jobs, reach);
+    let has_all = |text: &str| {
+        seen = due(text, pod, jobs, reach);
+        seen.iter().all(|(_, has_arrived)| *has_arrived)
+    };
+    let _ = timeout(ANSWERS_WITHIN, read(stream, has_all)).await;
+    seen
+}
+
+/// Each event that the stream of `pod` must get, and whether its `text` has it.
+fn due(text: &str, pod: &str, jobs: &[(&str, String)], reach: Reach) -> Vec<(String, bool)> {
+    let jobs = jobs.iter().filter(|(of, _)| reach == Reach::AllPods || *of == pod);
+    jobs.map(|(of, id)| (format!("the event for a job of {of} in the stream of {pod}"), text.contains(id))).collect()
+}
+
+/// Holds if every property was seen.
+fn all_present(check: &Check, seen: impl Iterator<Item = (String, bool)>) -> CheckResult {
+    let (mut properties, mut differences) = (Vec::new(), Vec::new());
+    for (property, is_present) in seen {
+        differences.extend((!is_present).then(|| PropertyDifference::missing(property.clone())));
+        properties.push(property);
+    }
+    match differences.is_empty() {
+        true => check.held(Finding::Conformance { properties, differences }),
+        false => check.broken(Finding::Conformance { properties, differences }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+
+    #[test]
+    fn a_stream_must_have_the_events_within_its_reach() {
+        let jobs = [("a", "job-1".to_owned()), ("b", "job-2".to_owned())];
+        let check = Check::new("sse.streams", names::EVENTS_DELIVERED, "events");
+        for (text, reach, expected) in [
+            ("data: job-1", Reach::OwnPod, Outcome::Held),
+            ("data: job-2", Reach::OwnPod, Outcome::Broken),
+            ("data: job-1", Reach::AllPods, Outcome::Broken),
+            ("data: job-2\n\ndata: job-1", Reach::AllPods, Outcome::Held),
+        ] {
+            let seen = due(text, "a", &jobs, reach);
+            assert_eq!(all_present(&check, seen.into_iter()).outcome, expected, "{text} {reach:?}");
+        }
+    }
+
+    #[test]
+    fn one_pod_does_not_show_that_events_reach_all() {
+        assert_eq!(
+            [Reach::OwnPod, Reach::AllPods].map(|reach| too_few(1, reach)),
+            [None, Some(NotObserved::OneReadyPod)]
+        );
+    }
+}
