@@ -1,7 +1,8 @@
 //! Checks that a cluster can supply volumes for a system's claims before anything is created.
 //!
 //! A claim that names no class gets the default one. If there is no default, or the named class does not exist, the
-//! claim binds to an available, statically provisioned volume with the same class name.
+//! claim binds to an available, statically provisioned volume with the same class name. Classes and volumes in the
+//! system's own manifests count like those of the cluster.
 
 use crate::access::Access;
 use gauntlet_core::Error;
@@ -10,6 +11,7 @@ use k8s_openapi::api::core::v1::PersistentVolume;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -29,18 +31,31 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
     }
     let classes: Api<StorageClass> = Api::all(access.client.clone());
     let classes = classes.list(&ListParams::default()).await.with_context(|| "cannot list storage classes")?;
-    let wanted = by_hand(&claims, &classes.items);
+    let wanted = by_hand(&claims, &[classes.items, of_kind(objects)].concat());
     if wanted.is_empty() {
         return Ok(());
     }
     let volumes: Api<PersistentVolume> = Api::all(access.client.clone());
-    let free = match volumes.list(&ListParams::default()).await {
-        Ok(found) => count(found.items.iter().filter_map(class_if_free).map(|class| (class, 1))),
+    let existing = match volumes.list(&ListParams::default()).await {
+        Ok(found) => found.items,
         // Volumes are cluster-scoped, so the user may not be allowed to list them.
-        Err(kube::Error::Api(status)) if status.code == 403 => Counts::new(),
+        Err(kube::Error::Api(status)) if status.code == 403 => vec![],
         Err(error) => return Err(error).with_context(|| "cannot list volumes"),
     };
-    enough(&wanted, &free)
+    enough(&wanted, &free(&existing, &of_kind(objects)))
+}
+
+/// The objects of one kind. Invalid ones are left out: the API will refuse them.
+fn of_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -> Vec<K> {
+    objects.iter().filter(|it| it["kind"] == K::KIND).filter_map(|it| K::deserialize(*it).ok()).collect()
+}
+
+/// The available volumes of the cluster, and those that the system brings.
+fn free(existing: &[PersistentVolume], own: &[PersistentVolume]) -> Counts {
+    let is_available =
+        |it: &&PersistentVolume| it.status.as_ref().and_then(|it| it.phase.as_deref()) == Some("Available");
+    let class = |volume: &PersistentVolume| volume.spec.as_ref()?.storage_class_name.clone();
+    count(existing.iter().filter(is_available).chain(own).map(|volume| (class(volume).unwrap_or_default(), 1)))
 }
 
 /// Claims that an object creates.
@@ -104,12 +119,6 @@ fn is_default(class: &StorageClass) -> bool {
     class.annotations().get(DEFAULT_CLASS).is_some_and(|value| value == "true")
 }
 
-fn class_if_free(volume: &PersistentVolume) -> Option<String> {
-    let phase = volume.status.as_ref().and_then(|status| status.phase.as_deref());
-    let class = volume.spec.as_ref().and_then(|spec| spec.storage_class_name.clone());
-    (phase == Some("Available")).then(|| class.unwrap_or_default())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -168,16 +177,25 @@ mod tests {
                 assert!(error.message.contains(problem), "{error}");
             }
         }
-        let volume = |class: Value, phase: &str| -> PersistentVolume {
-            serde_json::from_value(json!({"spec": {"storageClassName": class}, "status": {"phase": phase}})).unwrap()
+    }
+
+    #[test]
+    fn classes_and_volumes_of_the_manifests_count_like_those_of_the_cluster() {
+        let volume = |class: Value, phase: Value| {
+            let spec = json!({"storageClassName": class});
+            json!({"apiVersion": "v1", "kind": "PersistentVolume", "spec": spec, "status": {"phase": phase}})
         };
-        for (class, phase, expected) in [
-            (Value::Null, "Available", Some("")),
-            (json!("fast"), "Available", Some("fast")),
-            (Value::Null, "Bound", None),
-            (json!("fast"), "Released", None),
-        ] {
-            assert_eq!(class_if_free(&volume(class.clone(), phase)).as_deref(), expected, "{class} {phase}");
-        }
+        let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "files"},
+            "provisioner": "p"});
+        let own = [&class, &volume(json!("fast"), Value::Null)];
+        let wanted = ["files", "fast"].map(|class| Claims { class: Some(class.to_owned()), number: 2 });
+        assert_eq!(by_hand(&wanted, &of_kind(&own)), counts(&[("fast", 2)]));
+        let existing = [
+            &volume(Value::Null, json!("Available")),
+            &volume(json!("fast"), json!("Available")),
+            &volume(Value::Null, json!("Bound")),
+            &volume(json!("fast"), json!("Released")),
+        ];
+        assert_eq!(free(&of_kind(&existing), &of_kind(&own)), counts(&[("", 1), ("fast", 2)]));
     }
 }
