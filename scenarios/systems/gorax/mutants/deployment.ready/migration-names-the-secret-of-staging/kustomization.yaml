@@ -1,8 +1,8 @@
-# The migration names its Secret as the guide prints it, without the overlay's prefix: its container is never created.
+# The migration names the Secret with the prefix of another overlay: its container is never created.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
-  name: migration-names-the-secret-as-printed
+  name: migration-names-the-secret-of-staging
   annotations:
     gauntlet.test/check: deployment.ready/job-ends
 resources:
@@ -12,4 +12,4 @@ patches:
     patch: |
       - op: replace
         path: /spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name
-        value: gorax-secrets
+        value: staging-gorax-secrets
