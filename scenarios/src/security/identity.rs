@@ -84,7 +84,9 @@ mod tests {
             let mut headers = HeaderMap::new();
             if let Some(values) = values {
                 headers.insert(ECHOED_HEADER, "x-user".parse().unwrap());
-                values.iter().for_each(|value| drop(headers.append(ECHO_HEADER, value.parse().unwrap())));
+                for value in values {
+                    headers.append(ECHO_HEADER, value.parse().unwrap());
+                }
             }
             ("/", headers)
         };
