@@ -1240,6 +1240,12 @@
           "audiences": [
             "volundr"
           ],
+          "claimToHeaders": [
+            {
+              "claim": "sub",
+              "header": "x-auth-user-id"
+            }
+          ],
           "issuer": "https://login.example.com",
           "name": "issuer",
           "remoteJWKS": {

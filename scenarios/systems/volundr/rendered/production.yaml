@@ -966,6 +966,12 @@
           "audiences": [
             "volundr"
           ],
+          "claimToHeaders": [
+            {
+              "claim": "sub",
+              "header": "x-auth-user-id"
+            }
+          ],
           "issuer": "https://login.example.com",
           "name": "issuer",
           "remoteJWKS": {
