@@ -164,11 +164,11 @@ pub fn with_own(mut contract: Contract) -> Contract {
     contract
 }
 
-/// Adapts the contract to a cluster that pulls images: an image with a nearest program runs as itself, since that
-/// program is only a fallback.
+/// Adapts the contract to a cluster that pulls images: an image with its own or a nearest program runs as itself, since
+/// its stand-in is only a fallback.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
-    for image in contract.images.iter_mut().filter(|image| image.nearest.is_some()) {
+    for image in contract.images.iter_mut().filter(|image| image.program.is_some() || image.nearest.is_some()) {
         image.runs = ImageSource::Program;
     }
     contract
@@ -284,6 +284,9 @@ mod tests {
         let contract = Contract::parse("c", text).unwrap();
         assert_eq!(own(&contract), [pypi::ENVOY]);
         assert!(needed(&contract, &[]).iter().all(|program| program.name != pypi::ENVOY.program));
+        let pulled = with_pulled(contract);
+        let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
+        assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
     }
 
     #[test]
