@@ -50,6 +50,13 @@ impl Scenario for SseStreams {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        // A stand-in for the proxy that checks tokens would answer in place of the pipeline's program.
+        let is_checked = |name: &str| tokens::checked(ctx.deployment()).any(|token| token.name.as_str() == name);
+        let pipelines = ctx.deployment().pipelines().filter(|pipeline| pipeline.events.is_some());
+        if !pipelines.filter_map(|pipeline| pipeline.token.as_ref()).all(|token| is_checked(token.as_str())) {
+            ctx.inapplicable(Inapplicable::TokensNotChecked);
+            return Ok(());
+        }
         ctx.without_fault();
         ctx.phase(Phase::Observe);
         ctx.view().complete().await;
