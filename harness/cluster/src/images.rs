@@ -7,6 +7,7 @@
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
+use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::proposal::{ContainerId, answering_ports};
 use gauntlet_core::{lint, pattern};
@@ -29,7 +30,30 @@ const MIGRATES: &str = "--migrates";
 /// The objects with every image of the contract replaced by what runs in its place.
 pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) -> Vec<Value> {
     each_container(&mut objects, |container, context| replace(container, images, agent_image, context));
+    let specs = objects.iter_mut().filter_map(|object| pod_spec_path(object).and_then(|path| object.pointer_mut(path)));
+    specs.for_each(allow_low_ports);
     objects
+}
+
+/// Lets listeners bind ports below 1024 where the manifests leave their user to the image. That image may run as root,
+/// but the agent's does not, and containerd before 2.0 reserves these ports. The sysctl is one that every Pod Security
+/// level allows.
+fn allow_low_ports(spec: &mut Value) {
+    const SYSCTL: &str = "net.ipv4.ip_unprivileged_port_start";
+    let names_user = |of: &Value| {
+        let context = &of["securityContext"];
+        !context["runAsUser"].is_null() || context["runAsNonRoot"] == true
+    };
+    let is_low = |argument: &&str| argument.parse::<u16>().is_ok_and(|port| port < 1024);
+    let needs_it = |container: &Value| {
+        !names_user(container) && listener_arguments(container).is_some_and(|arguments| arguments.iter().any(is_low))
+    };
+    let mut sysctls: Vec<Value> = list(&spec["securityContext"], "sysctls").cloned().collect();
+    let is_decided = spec["hostNetwork"] == true || names_user(spec) || sysctls.iter().any(|it| it["name"] == SYSCTL);
+    if !is_decided && CONTAINERS.iter().flat_map(|key| list(spec, key)).any(needs_it) {
+        sysctls.push(json!({"name": SYSCTL, "value": "0"}));
+        spec["securityContext"]["sysctls"] = sysctls.into();
+    }
 }
 
 /// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
@@ -258,6 +282,23 @@ mod tests {
         assert_eq!(container["command"], json!(["/gauntlet", "standin", "gateway"]));
         assert!(container.get("args").is_none());
         assert_eq!(container["imagePullPolicy"], "IfNotPresent");
+    }
+
+    #[test]
+    fn a_listener_may_bind_a_low_port_if_its_image_might_have_run_as_root() {
+        for (port, mut spec, expected) in [
+            (443, json!({}), true),
+            (8443, json!({}), false),
+            (443, json!({"securityContext": {"runAsUser": 1000}}), false),
+            (443, json!({"securityContext": {"runAsNonRoot": true}}), false),
+            (443, json!({"hostNetwork": true}), false),
+        ] {
+            let images = format!("[{{name: proxy, runs: {{listener: [{port}]}}}}]");
+            let images: Vec<Image> = gauntlet_core::yaml::parse("images", &images).unwrap();
+            spec["containers"] = json!([{"name": "proxy", "image": "proxy:1"}]);
+            let pod = replaced(vec![json!({"kind": "Pod", "spec": spec})], &images, "agent:1").remove(0);
+            assert_eq!(pod["spec"]["securityContext"]["sysctls"][0]["value"] == "0", expected, "{pod}");
+        }
     }
 
     #[test]

@@ -55,6 +55,7 @@ pub mod progress;
 pub mod provider;
 pub mod ready;
 pub mod render;
+mod retained_volumes;
 pub mod retry;
 pub mod reviews;
 pub mod startup;

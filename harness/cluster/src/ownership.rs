@@ -1,6 +1,7 @@
 //! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label.
 
 use crate::access::{Access, RUN_LABEL, error_message};
+use crate::retained_volumes;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, Seed};
 use k8s_openapi::api::core::v1::Namespace;
@@ -104,8 +105,8 @@ pub fn namespaces(objects: &[Value]) -> BTreeSet<String> {
     objects.iter().filter_map(|object| object["metadata"]["namespace"].as_str()).map(str::to_owned).collect()
 }
 
-/// Deletes everything that belongs to the chosen runs, namespaces first, and waits until the namespaces are gone.
-/// Continues after errors. Returns the deleted objects and the errors.
+/// Deletes everything that belongs to the chosen runs, namespaces first, and waits until the namespaces and their
+/// retained volumes are gone. Continues after errors. Returns the deleted objects and the errors.
 pub async fn remove(
     access: &Access,
     is_chosen: impl Fn(&str) -> bool + Sync,
@@ -118,10 +119,9 @@ pub async fn remove(
         Err(error) => errors.push(Error::harness(format!("cannot list namespaces: {}", error_message(&error)))),
         Ok(found) => {
             let chosen = found.items.into_iter().filter(|found| run_of(found).is_some_and(&is_chosen));
-            let gone = futures::future::join_all(chosen.map(|namespace| remove_namespace(&api, namespace, until)));
-            for result in gone.await {
+            for result in remove_namespaces(access, chosen.collect(), until).await {
                 match result {
-                    Ok(name) => removed.push(format!("namespace {name}")),
+                    Ok(object) => removed.push(object),
                     Err(cause) => errors.push(cause),
                 }
             }
@@ -132,6 +132,24 @@ pub async fn remove(
         Err(cause) => errors.push(cause),
     }
     (removed, errors)
+}
+
+/// Each namespace and retained volume that was deleted, or why it was not.
+async fn remove_namespaces(
+    access: &Access,
+    namespaces: Vec<Namespace>,
+    until: tokio::time::Instant,
+) -> Vec<Result<String, Error>> {
+    let api: Api<Namespace> = Api::all(access.client.clone());
+    let volumes = retained_volumes::release(access, &namespaces).await;
+    let gone = futures::future::join_all(namespaces.into_iter().map(|it| remove_namespace(&api, it, until))).await;
+    let mut results: Vec<_> = gone.into_iter().map(|name| name.map(|name| format!("namespace {name}"))).collect();
+    for volume in volumes.iter().flatten() {
+        let gone = retained_volumes::await_deleted(access, volume, until).await;
+        results.push(gone.map(|()| format!("PersistentVolume {}", volume.name_any())));
+    }
+    results.extend(volumes.err().map(Err));
+    results
 }
 
 async fn remove_namespace(
