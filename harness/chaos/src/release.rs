@@ -97,29 +97,45 @@ impl Release {
             Defect::Program => json!({"command": self.command}),
             Defect::Settings | Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "$patch": "delete"}]}),
         };
-        match self.patch(access, before).await {
+        match self.patch(access, before, &PatchParams::default()).await {
             Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
             restored => restored.map_err(|error| self.error("revert the release of", &error)),
         }
     }
 
+    /// The API's message if it would refuse the release, as a policy that allows only some registries does.
+    ///
+    /// # Errors
+    /// An API request failed for another reason.
+    pub async fn refusal(&self, access: &Access) -> Result<Option<String>, Error> {
+        match self.patch(access, self.change(), &PatchParams::default().dry_run()).await {
+            Ok(()) => Ok(None),
+            Err(kube::Error::Api(status)) if [400, 403, 422].contains(&status.code) => Ok(Some(status.message)),
+            Err(error) => Err(self.error("try a release of", &error)),
+        }
+    }
+
     async fn roll_out(&self, access: &Access) -> Result<(), Error> {
+        self.patch(access, self.change(), &PatchParams::default()).await.map_err(|error| self.error("release", &error))
+    }
+
+    /// The fields of the container that give it the defect.
+    fn change(&self) -> Value {
         let from_nowhere = json!({"configMapKeyRef": {"name": SETTINGS, "key": "setting"}});
-        let change = match self.defect {
+        match self.defect {
             Defect::Image => json!({"image": IMAGE}),
             Defect::Program => json!({"command": [PROGRAM]}),
             Defect::Settings => json!({"env": [{"name": VARIABLE, "valueFrom": from_nowhere}]}),
             Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "value": "bad"}]}),
-        };
-        self.patch(access, change).await.map_err(|error| self.error("release", &error))
+        }
     }
 
     /// Changes fields of the container.
-    async fn patch(&self, access: &Access, mut container: Value) -> Result<(), kube::Error> {
+    async fn patch(&self, access: &Access, mut container: Value, params: &PatchParams) -> Result<(), kube::Error> {
         container["name"] = self.container.as_str().into();
         let patch = json!({"spec": {"template": {"spec": {"containers": [container]}}}});
         let api: Api<Deployment> = Api::namespaced(access.client.clone(), &self.namespace);
-        api.patch(&self.deployment, &PatchParams::default(), &Patch::Strategic(patch)).await.map(drop)
+        api.patch(&self.deployment, params, &Patch::Strategic(patch)).await.map(drop)
     }
 
     fn error(&self, doing: &str, error: &kube::Error) -> Error {

@@ -78,6 +78,9 @@ async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deploym
     let mut is_steady = None;
     for defect in Defect::ALL {
         let releases: Vec<Release> = released.iter().filter_map(|it| Release::of(it, defect)).collect();
+        if defect == Defect::Image && is_refused(ctx, &releases).await? {
+            continue;
+        }
         let observe = async {
             // The release fails at once: with fewer answers, one failed request would be more than a percent.
             fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
@@ -99,6 +102,17 @@ async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deploym
         checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
     }
     Writers::conclude(writers, is_steady).await
+}
+
+/// Whether admission refuses one of the releases, so that it cannot be rolled out. Notes the reason.
+async fn is_refused(ctx: &ScenarioContext, releases: &[Release]) -> Result<bool, Error> {
+    for release in releases {
+        if let Some(message) = release.refusal(ctx.access()).await? {
+            ctx.note(format!("no release with a bad image is tried, since the API refuses it: {message}"));
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Rolls the releases back as an operator would, and checks that each Deployment allows it.
