@@ -6,7 +6,7 @@
 //! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
 //! - [`render`], [`chart`], [`apply_order`], [`apply`]: from an overlay or a chart to objects in the cluster
 //! - [`images`]: replacing a system's images with stand-ins; [`agent_pod`]: harness pods
-//! - [`ownership`]: which objects belong to the run on a shared cluster
+//! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and whether it is what the contract promises
 //! - [`startup`]: why a deployment does not come up
@@ -55,7 +55,7 @@ pub mod progress;
 pub mod provider;
 pub mod ready;
 pub mod render;
-mod retained_volumes;
+pub mod retained_volumes;
 pub mod retry;
 pub mod reviews;
 pub mod startup;

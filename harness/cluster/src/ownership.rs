@@ -1,4 +1,5 @@
-//! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label.
+//! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label, and the
+//! [volumes](crate::retained_volumes) that were provisioned for its claims.
 
 use crate::access::{Access, RUN_LABEL, error_message};
 use crate::retained_volumes;
@@ -144,11 +145,14 @@ async fn remove_namespaces(
     let volumes = retained_volumes::release(access, &namespaces).await;
     let gone = futures::future::join_all(namespaces.into_iter().map(|it| remove_namespace(&api, it, until))).await;
     let mut results: Vec<_> = gone.into_iter().map(|name| name.map(|name| format!("namespace {name}"))).collect();
-    for volume in volumes.iter().flatten() {
-        let gone = retained_volumes::await_deleted(access, volume, until).await;
-        results.push(gone.map(|()| format!("PersistentVolume {}", volume.name_any())));
+    for volume in volumes {
+        let gone = async {
+            let volume = volume?;
+            retained_volumes::await_deleted(access, &volume, until).await?;
+            Ok(format!("PersistentVolume {}", volume.name_any()))
+        };
+        results.push(gone.await);
     }
-    results.extend(volumes.err().map(Err));
     results
 }
 

@@ -3,6 +3,7 @@
 //! They have no run label. Changing their policy to `Delete` makes their provisioner remove them with their data.
 
 use crate::access::{Access, error_message};
+use crate::ownership::run_of;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume};
@@ -13,29 +14,24 @@ use kube::runtime::wait::await_condition;
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
 
-/// Provisioners set this annotation, and delete only volumes that have it.
-const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
-
-/// Changes the policy of the retained volumes of these namespaces, and returns them. A user who may not list volumes
-/// gets none.
-///
-/// # Errors
-/// An API request failed.
-pub async fn release(access: &Access, namespaces: &[Namespace]) -> Result<Vec<PersistentVolume>, Error> {
+/// Changes the policy of the retained volumes of these namespaces. Returns each volume, or why it was not changed. A
+/// user who may not list volumes gets none.
+pub async fn release(access: &Access, namespaces: &[Namespace]) -> Vec<Result<PersistentVolume, Error>> {
     let api: Api<PersistentVolume> = Api::all(access.client.clone());
     let mut volumes = match api.list(&ListParams::default()).await {
         Ok(found) => found.items,
         Err(kube::Error::Api(status)) if status.code == 403 => vec![],
-        Err(error) => return Err(error).with_context(|| "cannot list volumes"),
+        Err(error) => return vec![Err(error).with_context(|| "cannot list volumes")],
     };
     volumes.retain(|volume| namespaces.iter().any(|namespace| is_retained_for(volume, namespace)));
-    for volume in &volumes {
+    let mut released = Vec::new();
+    for volume in volumes {
         // With its UID, the patch does not apply to a replacement of the same name.
         let change = json!({"metadata": {"uid": volume.uid()}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}});
         let changed = api.patch(&volume.name_any(), &PatchParams::default(), &Patch::Merge(change)).await;
-        changed.map_err(|error| left(volume, &error_message(&error)))?;
+        released.push(changed.map_err(|error| left(&volume, &error_message(&error))));
     }
-    Ok(volumes)
+    released
 }
 
 /// Waits until a released volume is gone.
@@ -57,36 +53,48 @@ fn left(volume: &PersistentVolume, why: &str) -> Error {
         .hint(format!("see its state with `kubectl describe persistentvolume {name}`"))
 }
 
-/// Whether a retained volume was provisioned for a claim in this namespace. An older volume has somebody's data: it was
-/// kept from an earlier namespace of that name, or existed before a claim of the run was bound to it.
+/// Whether a volume was provisioned for the claim with this UID. Provisioners name it `pvc-UID`. Any other volume that
+/// the claim is bound to existed before, and may have somebody's data.
+pub fn is_provisioned_for(volume: &str, claim_uid: &str) -> bool {
+    !claim_uid.is_empty() && volume.contains(claim_uid)
+}
+
+/// Whether a retained volume was provisioned for a claim in this namespace. An older one was kept from an earlier
+/// namespace of that name. One that the run's manifests contain was not provisioned by this run, whatever it says.
 fn is_retained_for(volume: &PersistentVolume, namespace: &Namespace) -> bool {
-    let Some(spec) = &volume.spec else { return false };
-    let is_newer = namespace.creation_timestamp().is_some_and(|made| volume.creation_timestamp() >= Some(made));
-    is_newer
-        && volume.annotations().contains_key(PROVISIONED_BY)
+    let Some((spec, claim)) = volume.spec.as_ref().and_then(|spec| Some((spec, spec.claim_ref.as_ref()?))) else {
+        return false;
+    };
+    namespace.creation_timestamp().is_some_and(|made| volume.creation_timestamp() >= Some(made))
+        && run_of(volume).is_none()
         && spec.persistent_volume_reclaim_policy.as_deref() == Some("Retain")
-        && spec.claim_ref.as_ref().is_some_and(|claim| claim.namespace == namespace.metadata.name)
+        && claim.namespace == namespace.metadata.name
+        && is_provisioned_for(&volume.name_any(), claim.uid.as_deref().unwrap_or_default())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::access::RUN_LABEL;
     use serde_json::from_value;
 
     #[test]
     fn only_volumes_that_were_provisioned_for_the_namespace_are_released() {
         let made = |second: u8| format!("2026-01-01T00:00:{second}Z");
         let namespace = from_value(json!({"metadata": {"name": "shop", "creationTimestamp": made(20)}})).unwrap();
-        for (second, annotation, policy, of, expected) in [
-            (21, PROVISIONED_BY, "Retain", "shop", true),
-            (20, PROVISIONED_BY, "Retain", "shop", true),
-            (19, PROVISIONED_BY, "Retain", "shop", false),
-            (21, "other", "Retain", "shop", false),
-            (21, PROVISIONED_BY, "Delete", "shop", false),
-            (21, PROVISIONED_BY, "Retain", "bank", false),
+        for (pointer, value, expected) in [
+            ("/metadata/creationTimestamp", json!(made(21)), true),
+            ("/metadata/creationTimestamp", json!(made(20)), true),
+            ("/metadata/creationTimestamp", json!(made(19)), false),
+            ("/metadata/name", json!("pvc-9999"), false),
+            ("/metadata/labels", json!({RUN_LABEL: "run"}), false),
+            ("/spec/persistentVolumeReclaimPolicy", json!("Delete"), false),
+            ("/spec/claimRef/namespace", json!("bank"), false),
+            ("/spec/claimRef/uid", json!(null), false),
         ] {
-            let volume = json!({"metadata": {"creationTimestamp": made(second), "annotations": {annotation: "p"}},
-                "spec": {"persistentVolumeReclaimPolicy": policy, "claimRef": {"namespace": of}}});
+            let mut volume = json!({"metadata": {"name": "pvc-1234", "creationTimestamp": made(30), "labels": {}},
+                "spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"namespace": "shop", "uid": "1234"}}});
+            *volume.pointer_mut(pointer).unwrap() = value;
             assert_eq!(is_retained_for(&from_value(volume.clone()).unwrap(), &namespace), expected, "{volume}");
         }
     }

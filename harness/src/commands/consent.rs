@@ -58,7 +58,11 @@ impl fmt::Display for Plan<'_> {
             writeln!(f, "           {name}: {summary}")?;
         }
         let end = if self.keep { "nothing: --keep leaves everything" } else { "everything that it has created" };
-        writeln!(f, "  remove   {end}; all of it carries the label {RUN_LABEL}")
+        writeln!(f, "  remove   {end}; all of it carries the label {RUN_LABEL}")?;
+        match self.keep {
+            true => Ok(()),
+            false => writeln!(f, "           and volumes that were provisioned for its claims, also retained ones"),
+        }
     }
 }
 

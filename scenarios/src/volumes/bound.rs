@@ -8,12 +8,12 @@ use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::finding::{NotObserved, PropertyDifference, VolumeState};
 use gauntlet_core::{Check, CheckResult, Error, Finding};
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde_json::json;
 use std::time::Duration;
 
-/// How many other nodes are tried. One may be in another zone, which keeps a zonal disk away as well.
+/// How many other nodes are tried.
 const OTHER_NODES: usize = 3;
 
 const DECIDED_WITHIN: Duration = Duration::from_secs(60);
@@ -34,15 +34,14 @@ pub async fn judge(
     if !differences.is_empty() {
         return Ok(differing(check, differences));
     }
-    let Some((node, others)) = own.ctx.cluster().workers().split_first().filter(|(_, others)| !others.is_empty())
-    else {
+    if own.ctx.cluster().workers().len() < 2 {
         return Ok(check.unknown(Finding::not_observed(NotObserved::OneNode)));
-    };
+    }
     for (place, like) in one_of_each_class(claims).into_iter().enumerate() {
         let claim = format!("bound-{number}-{place}");
         own.claim(&claim, like, None).await?;
-        own.pod(&claim, Some(&claim), Some(node)).await?;
-        let stayed = stay(own, check, &claim, others).await;
+        own.pod(&claim, Some(&claim), None).await?;
+        let stayed = stay(own, check, &claim).await;
         if let Ok(volume) = own.volume_of(&claim).await {
             reclaim(own, &claim, &volume).await?;
         }
@@ -53,7 +52,7 @@ pub async fn judge(
     Ok(check.held(Finding::AsExpected))
 }
 
-/// A difference for each of the system's volumes that any node may use.
+/// A difference for each of the system's volumes that is not tied to a node.
 async fn without_affinity(
     own: &OwnVolumes<'_>,
     claims: &[PersistentVolumeClaim],
@@ -62,21 +61,24 @@ async fn without_affinity(
     for claim in claims {
         let Some(name) = claim.spec.as_ref().and_then(|spec| spec.volume_name.as_ref()) else { continue };
         let volume = own.volume(name).await?;
-        if volume.and_then(|volume| volume.spec?.node_affinity?.required).is_none() {
-            let property = format!("nodeAffinity of the volume of {}", claim.name_any());
+        if !volume.is_some_and(|volume| names_a_node(&volume)) {
+            let property = format!("a node in the nodeAffinity of the volume of {}", claim.name_any());
             differences.push(PropertyDifference::missing(property));
         }
     }
     Ok(differences)
 }
 
+/// Whether a volume requires more than a zone or a region. Drivers have their own labels for nodes.
+fn names_a_node(volume: &PersistentVolume) -> bool {
+    let required = volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
+    let terms = required.iter().flat_map(|required| &required.node_selector_terms);
+    let mut requirements = terms.flat_map(|term| term.match_expressions.iter().chain(&term.match_fields).flatten());
+    requirements.any(|it| !it.key.ends_with("zone") && !it.key.ends_with("region"))
+}
+
 /// Recreates the claim's pod for other nodes, then for any node. Returns a result only if the check is broken or unknown.
-async fn stay(
-    own: &OwnVolumes<'_>,
-    check: &Check,
-    claim: &str,
-    others: &[String],
-) -> Result<Option<CheckResult>, Error> {
+async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option<CheckResult>, Error> {
     let broken = |state| Ok(Some(check.broken(Finding::Volume { state })));
     if let Err(late) = own.runs(claim).await {
         return Ok(Some(check.unknown(late.finding(None))));
@@ -84,7 +86,9 @@ async fn stay(
     // Cleanup finds the volume by this label.
     own.change_volume(&own.volume_of(claim).await?, &json!({"metadata": {"labels": {RUN_LABEL: own.ctx.run}}})).await?;
     own.write(claim, NOTE, claim).await?;
-    for node in others.iter().take(OTHER_NODES) {
+    let first = own.find(&own.ctx.view().snapshot(), claim).and_then(|pod| pod.spec.as_ref()?.node_name.clone());
+    let others = own.ctx.cluster().workers().iter().filter(|node| Some(*node) != first.as_ref());
+    for node in others.take(OTHER_NODES) {
         own.end(claim).await?;
         own.pod(claim, Some(claim), Some(node)).await?;
         let look = |snapshot: &Snapshot| is_scheduled(&*own.find(snapshot, claim).ok_or("it does not exist")?);
@@ -122,6 +126,16 @@ fn is_scheduled(pod: &Pod) -> Result<bool, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_zonal_disk_is_not_bound_to_a_node() {
+        for (key, expected) in [("kubernetes.io/hostname", true), ("topology.kubernetes.io/zone", false)] {
+            let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": ["a"]}]});
+            let volume = json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}});
+            assert_eq!(names_a_node(&serde_json::from_value(volume).unwrap()), expected, "{key}");
+        }
+        assert!(!names_a_node(&PersistentVolume::default()));
+    }
 
     #[test]
     fn only_a_conflict_of_the_volume_shows_that_it_is_bound() {

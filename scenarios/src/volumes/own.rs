@@ -5,11 +5,11 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, volumes};
+use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, retained_volumes, volumes};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_engine::ScenarioContext;
-use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -137,12 +137,22 @@ impl<'a> OwnVolumes<'a> {
         volumes::delete_claim(self.ctx.access(), &self.namespace, claim).await
     }
 
-    /// The name of the volume that a claim is bound to.
+    /// The name of the volume that was provisioned for a claim. The test may change and delete it.
+    ///
+    /// # Errors
+    /// The claim is not bound, or is bound to a volume that existed before.
     pub async fn volume_of(&self, claim: &str) -> Result<String, Error> {
         let api: Api<PersistentVolumeClaim> = Api::namespaced(self.ctx.access().client.clone(), &self.namespace);
         let found = api.get(claim).await.with_context(|| format!("cannot get the claim {claim}"))?;
-        let volume = found.spec.and_then(|spec| spec.volume_name);
-        volume.ok_or_else(|| Error::harness(format!("a pod runs with the claim {claim}, which names no volume")))
+        let uid = found.uid().unwrap_or_default();
+        match found.spec.and_then(|spec| spec.volume_name) {
+            Some(volume) if retained_volumes::is_provisioned_for(&volume, &uid) => Ok(volume),
+            Some(volume) => Err(Error::harness(format!(
+                "the claim {claim} got the existing volume {volume}, which is left unchanged"
+            ))
+            .hint("this check needs a storage class that provisions volumes")),
+            None => Err(Error::harness(format!("a pod runs with the claim {claim}, which names no volume"))),
+        }
     }
 
     /// Gets any PersistentVolume by name; `None` if it does not exist.
@@ -165,6 +175,9 @@ impl<'a> OwnVolumes<'a> {
     /// # Errors
     /// Objects remain.
     pub async fn remove(&self) -> Result<(), Error> {
+        let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
+        let own = api.get_opt(&self.namespace).await.with_context(|| format!("cannot get {}", self.namespace))?;
+        let released = retained_volumes::release(self.ctx.access(), own.as_slice()).await;
         apply::delete(self.ctx.access(), &[namespaces::object(&self.namespace)]).await?;
         let left = |snapshot: &Snapshot| {
             let in_namespace = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);
@@ -173,7 +186,8 @@ impl<'a> OwnVolumes<'a> {
                 left => Err(format!("{left} remain")),
             }
         };
-        self.ctx.view().until("Gauntlet's pods to be deleted", GONE_WITHIN, self.ctx.progress(), left).await
+        self.ctx.view().until("Gauntlet's pods to be deleted", GONE_WITHIN, self.ctx.progress(), left).await?;
+        released.into_iter().try_for_each(|volume| volume.map(drop))
     }
 }
 

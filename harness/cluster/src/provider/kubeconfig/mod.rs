@@ -1,5 +1,5 @@
 //! The provider for an existing, shared cluster, reached through a kubeconfig context. The context must be named
-//! explicitly; objects without a run label are never changed; nodes are disturbed only with permission.
+//! explicitly; objects of others are never changed; nodes are disturbed only with permission.
 //!
 //! - [`permissions`]: what a run must be allowed to do
 //! - [`nodes`]: which nodes may be disturbed
