@@ -7,6 +7,7 @@ use gauntlet_cluster::ready;
 use gauntlet_cluster::tokens::{self, Flaw};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{EventStream, Pipeline, Reach};
+use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, PropertyDifference};
@@ -50,10 +51,7 @@ impl Scenario for SseStreams {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        // A stand-in for the proxy that checks tokens would answer in place of the pipeline's program.
-        let is_checked = |name: &str| tokens::checked(ctx.deployment()).any(|token| token.name.as_str() == name);
-        let pipelines = ctx.deployment().pipelines().filter(|pipeline| pipeline.events.is_some());
-        if !pipelines.filter_map(|pipeline| pipeline.token.as_ref()).all(|token| is_checked(token.as_str())) {
+        if ctx.deployment().pipelines().any(|it| it.events.is_some() && is_behind_stand_in(ctx.deployment(), it)) {
             ctx.inapplicable(Inapplicable::TokensNotChecked);
             return Ok(());
         }
@@ -67,6 +65,13 @@ impl Scenario for SseStreams {
         }
         Ok(())
     }
+}
+
+/// Whether a stand-in replaces the proxy that checks tokens in the pipeline's pods. It would answer in their place.
+fn is_behind_stand_in(deployment: Deployment<'_>, pipeline: &Pipeline) -> bool {
+    let is_its = |token: &&TokenCheck| pipeline.token.as_ref().is_some_and(|name| name.as_str() == token.name.as_str());
+    let is_in_pods = deployment.tokens().filter(is_its).any(|token| token.gateway.is_none());
+    is_in_pods && tokens::checked(deployment).find(is_its).is_none()
 }
 
 /// The streams of one pipeline.
@@ -127,7 +132,7 @@ impl Streams<'_> {
     async fn submit(&self, port: Port<'_>) -> Result<String, Error> {
         let url = &self.pipeline.submit_url;
         let uri: Uri = url.parse().map_err(|error| Error::harness(format!("cannot submit a job to {url}: {error}")))?;
-        let mut answer = self.send(port, Request::post(uri.path())).await?;
+        let mut answer = self.send(port, Request::post(uri.path_and_query().map_or("/", |path| path.as_str()))).await?;
         let body = timeout(ANSWERS_WITHIN, read(&mut answer, |_| false)).await.unwrap_or_default();
         let id = serde_json::from_str::<Value>(&body).ok().and_then(|body| Some(body["id"].as_str()?.to_owned()));
         id.filter(|id| !id.is_empty()).ok_or_else(|| Error::harness(format!("{port} accepted a job without an `id`")))
@@ -183,7 +188,17 @@ async fn arrivals(stream: &mut Streamed, pod: &str, jobs: &[(&str, String)], rea
 /// Each event that the stream of `pod` must get, and whether its `text` has it.
 fn due(text: &str, pod: &str, jobs: &[(&str, String)], reach: Reach) -> Vec<(String, bool)> {
     let jobs = jobs.iter().filter(|(of, _)| reach == Reach::AllPods || *of == pod);
-    jobs.map(|(of, id)| (format!("the event for a job of {of} in the stream of {pod}"), text.contains(id))).collect()
+    jobs.map(|(of, id)| (format!("the event for a job of {of} in the stream of {pod}"), announces(text, id))).collect()
+}
+
+/// Whether the data of an event has this id as a whole word.
+fn announces(text: &str, id: &str) -> bool {
+    let is_in_word = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
+    let has_id = |data: &str| {
+        let mut places = data.match_indices(id).map(|(at, _)| (&data[..at], &data[at + id.len()..]));
+        places.any(|(before, after)| !before.ends_with(is_in_word) && !after.starts_with(is_in_word))
+    };
+    text.lines().filter_map(|line| line.strip_prefix("data:")).any(has_id)
 }
 
 /// Holds if every property was seen.
@@ -210,6 +225,8 @@ mod tests {
         let check = Check::new("sse.streams", names::EVENTS_DELIVERED, "events");
         for (text, reach, expected) in [
             ("data: job-1", Reach::OwnPod, Outcome::Held),
+            (r#"data: {"id":"job-1"}"#, Reach::OwnPod, Outcome::Held),
+            ("id: job-1\ndata: job-10", Reach::OwnPod, Outcome::Broken),
             ("data: job-2", Reach::OwnPod, Outcome::Broken),
             ("data: job-1", Reach::AllPods, Outcome::Broken),
             ("data: job-2\n\ndata: job-1", Reach::AllPods, Outcome::Held),

@@ -153,6 +153,19 @@ fn mistakes_are_located_and_explained() {
 }
 
 #[test]
+fn events_and_volumes_that_cannot_be_tested_are_refused() {
+    let volundr = include_str!("../../../scenarios/systems/volundr/system.yaml");
+    for (from, to, expected) in [
+        ("port: 8000, path: /api", "port: 8000, path: api", "the path of `events` does not begin with a slash"),
+        ("accept: &database", "migrate: &database", "`announce` is for images that `accept` jobs"),
+        ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
+    ] {
+        let problems = Contract::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();
+        assert!(problems.contains(expected), "{problems}");
+    }
+}
+
+#[test]
 fn dangling_reference_is_reported_with_its_position() {
     let errors = mistakes("clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
     let expected = format!("system.yaml:{}:16: no certificate's secret", line_of("clientTls: cordum-client-tls"));

@@ -8,7 +8,7 @@ use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
 use crate::contract::policy::Disruption;
 use crate::contract::store::{RestoreStep, Store, StoreKind};
-use crate::contract::workload::{ImageSource, Workload};
+use crate::contract::workload::{ImageSource, JobPart, Workload};
 
 pub(super) fn check(findings: &mut Findings<'_>) {
     document(findings);
@@ -102,6 +102,9 @@ fn volumes(findings: &mut Findings<'_>) {
                 "this entry promises nothing about its volumes",
                 "add `shared: true`, `boundToNode: true`, `retained: true` or `closed`",
             );
+        }
+        if entry.shared && entry.bound_to_node {
+            findings.add(&entry.namespace, "a volume cannot be both `shared` by nodes and `boundToNode`");
         }
         if entry.claims.is_empty() {
             findings.add(&entry.namespace, "these volumes have no claims");
@@ -276,6 +279,10 @@ fn images(findings: &mut Findings<'_>) {
         if !image.jobs.is_empty() && !matches!(image.runs, ImageSource::Listener(_)) {
             findings.add(&image.name, "`jobs` is for images that run a listener");
         }
+        let has = |is_it: fn(&JobPart) -> bool| image.jobs.iter().any(is_it);
+        if has(|part| matches!(part, JobPart::Announce(_))) && !has(|part| matches!(part, JobPart::Accept(_))) {
+            findings.add(&image.name, "`announce` is for images that `accept` jobs");
+        }
     }
 }
 
@@ -287,6 +294,13 @@ fn pipelines(findings: &mut Findings<'_>) {
         if pipeline.token.is_some() && (pipeline.key.is_some() || pipeline.key_header.is_some()) {
             findings
                 .add(&pipeline.name, "clients send either a token or a key: remove `token`, or `key` and `keyHeader`");
+        }
+        if pipeline.events.as_ref().is_some_and(|events| !events.path.starts_with('/')) {
+            findings.add(&pipeline.name, "the path of `events` does not begin with a slash");
+        }
+        if pipeline.events.is_some() && pipeline.key.is_some() {
+            findings
+                .add(&pipeline.name, "`events` can be tested with a `token` or without credentials, not with a `key`");
         }
         if !pipeline.final_states.contains(&pipeline.done_state) {
             let message = format!("doneState `{}` is not among finalStates", pipeline.done_state);
