@@ -48,6 +48,13 @@ pub fn security() -> Value {
     })
 }
 
+/// The entry of `securityContext.sysctls` with which a user other than root can listen on these ports; `None` if none
+/// is below 1024. containerd before 2.0 reserves those. Every Pod Security level allows this sysctl.
+pub fn sysctl_for(ports: impl IntoIterator<Item = u16>) -> Option<Value> {
+    let is_needed = ports.into_iter().any(|port| port < 1024);
+    is_needed.then(|| json!({"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}))
+}
+
 /// The `affinity` that pins a pod to this node. It matches the node's name, since the hostname label may differ.
 pub fn on_node(node: &str) -> Value {
     let term = json!({"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]});

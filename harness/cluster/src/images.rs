@@ -6,6 +6,7 @@
 //! A listener knows only its ports, so anything that needs the real program is removed: the command, and probes and
 //! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
 
+use crate::agent_pod;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::{PROBES, container_ports};
@@ -36,22 +37,18 @@ pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) ->
 }
 
 /// Lets listeners bind ports below 1024 where the manifests leave their user to the image. That image may run as root,
-/// but the agent's does not, and containerd before 2.0 reserves these ports. The sysctl is one that every Pod Security
-/// level allows.
+/// but the agent's does not.
 fn allow_low_ports(spec: &mut Value) {
-    const SYSCTL: &str = "net.ipv4.ip_unprivileged_port_start";
     let names_user = |of: &Value| {
         let context = &of["securityContext"];
         !context["runAsUser"].is_null() || context["runAsNonRoot"] == true
     };
-    let is_low = |argument: &&str| argument.parse::<u16>().is_ok_and(|port| port < 1024);
-    let needs_it = |container: &Value| {
-        !names_user(container) && listener_arguments(container).is_some_and(|arguments| arguments.iter().any(is_low))
-    };
+    let containers = CONTAINERS.iter().flat_map(|key| list(spec, key)).filter(|container| !names_user(container));
+    let ports = containers.filter_map(listener_arguments).flatten().filter_map(|argument| argument.parse().ok());
+    let Some(sysctl) = agent_pod::sysctl_for(ports) else { return };
     let mut sysctls: Vec<Value> = list(&spec["securityContext"], "sysctls").cloned().collect();
-    let is_decided = spec["hostNetwork"] == true || names_user(spec) || sysctls.iter().any(|it| it["name"] == SYSCTL);
-    if !is_decided && CONTAINERS.iter().flat_map(|key| list(spec, key)).any(needs_it) {
-        sysctls.push(json!({"name": SYSCTL, "value": "0"}));
+    if spec["hostNetwork"] != true && !names_user(spec) && sysctls.iter().all(|it| it["name"] != sysctl["name"]) {
+        sysctls.push(sysctl);
         spec["securityContext"]["sysctls"] = sysctls.into();
     }
 }

@@ -217,6 +217,10 @@ pub fn pod(image: &str, namespace: &str, name: &str, labels: &Labels, listen: &[
     container["args"] = args.into();
     container["resources"] =
         json!({"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"cpu": "200m", "memory": "64Mi"}});
+    let mut security = agent_pod::security();
+    if let Some(sysctl) = agent_pod::sysctl_for(listen.iter().copied()) {
+        security["sysctls"] = json!([sysctl]);
+    }
     json!({
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": name, "namespace": namespace, "labels": labels},
@@ -224,7 +228,7 @@ pub fn pod(image: &str, namespace: &str, name: &str, labels: &Labels, listen: &[
             "automountServiceAccountToken": false,
             "restartPolicy": "Never",
             "terminationGracePeriodSeconds": 1,
-            "securityContext": agent_pod::security(),
+            "securityContext": security,
             "containers": [container],
         },
     })
@@ -249,6 +253,14 @@ mod tests {
         assert_eq!(pod["metadata"]["ownerReferences"][0]["controller"], true);
         assert_eq!(pod["spec"]["securityContext"], agent_pod::security());
         assert_eq!(pod["spec"]["readinessGates"][0]["conditionType"], "gauntlet.test/never");
+    }
+
+    #[test]
+    fn a_prober_may_listen_on_a_low_port() {
+        for (ports, expected) in [(&[8080, 443][..], true), (&[8080], false)] {
+            let pod = pod("agent:1", "shop", "like-proxy", &Labels::new(), ports);
+            assert_eq!(pod["spec"]["securityContext"]["sysctls"].is_array(), expected, "{ports:?}");
+        }
     }
 
     #[test]
