@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout_at};
 
 /// Changes the policy of the retained volumes of these namespaces. Returns each volume, or why it was not changed. A
 /// user who may not list volumes gets none.
-pub async fn release(access: &Access, namespaces: &[Namespace]) -> Vec<Result<PersistentVolume, Error>> {
+pub async fn stop_retaining(access: &Access, namespaces: &[Namespace]) -> Vec<Result<PersistentVolume, Error>> {
     let api: Api<PersistentVolume> = Api::all(access.client.clone());
     let mut volumes = match api.list(&ListParams::default()).await {
         Ok(found) => found.items,
@@ -24,17 +24,17 @@ pub async fn release(access: &Access, namespaces: &[Namespace]) -> Vec<Result<Pe
         Err(error) => return vec![Err(error).with_context(|| "cannot list volumes")],
     };
     volumes.retain(|volume| namespaces.iter().any(|namespace| is_retained_for(volume, namespace)));
-    let mut released = Vec::new();
+    let mut results = Vec::new();
     for volume in volumes {
         // With its UID, the patch does not apply to a replacement of the same name.
         let change = json!({"metadata": {"uid": volume.uid()}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}});
         let changed = api.patch(&volume.name_any(), &PatchParams::default(), &Patch::Merge(change)).await;
-        released.push(changed.map_err(|error| left(&volume, &error_message(&error))));
+        results.push(changed.map_err(|error| left(&volume, &error_message(&error))));
     }
-    released
+    results
 }
 
-/// Waits until a released volume is gone.
+/// Waits until a volume that is no longer retained is gone.
 ///
 /// # Errors
 /// It still exists at the deadline, or cannot be watched.
@@ -79,7 +79,7 @@ mod tests {
     use serde_json::from_value;
 
     #[test]
-    fn only_volumes_that_were_provisioned_for_the_namespace_are_released() {
+    fn only_volumes_that_were_provisioned_for_the_namespace_are_changed() {
         let made = |second: u8| format!("2026-01-01T00:00:{second}Z");
         let namespace = from_value(json!({"metadata": {"name": "shop", "creationTimestamp": made(20)}})).unwrap();
         for (pointer, value, expected) in [

@@ -177,7 +177,7 @@ impl<'a> OwnVolumes<'a> {
     pub async fn remove(&self) -> Result<(), Error> {
         let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
         let own = api.get_opt(&self.namespace).await.with_context(|| format!("cannot get {}", self.namespace))?;
-        let released = retained_volumes::release(self.ctx.access(), own.as_slice()).await;
+        let volumes = retained_volumes::stop_retaining(self.ctx.access(), own.as_slice()).await;
         apply::delete(self.ctx.access(), &[namespaces::object(&self.namespace)]).await?;
         let left = |snapshot: &Snapshot| {
             let in_namespace = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);
@@ -187,7 +187,7 @@ impl<'a> OwnVolumes<'a> {
             }
         };
         self.ctx.view().until("Gauntlet's pods to be deleted", GONE_WITHIN, self.ctx.progress(), left).await?;
-        released.into_iter().try_for_each(|volume| volume.map(drop))
+        volumes.into_iter().try_for_each(|volume| volume.map(drop))
     }
 }
 
