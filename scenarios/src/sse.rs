@@ -16,7 +16,7 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use http::request::Builder;
-use http::{Request, Uri, header};
+use http::{HeaderMap, Request, Uri, header};
 use kube::ResourceExt;
 use serde_json::Value;
 use std::time::Duration;
@@ -27,6 +27,8 @@ const OPEN_FOR: Duration = Duration::from_secs(20);
 
 /// Timeout of a request, and of an event after its job was accepted.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+
+const CONTENT_TYPE: &str = "text/event-stream";
 
 pub struct SseStreams;
 
@@ -95,6 +97,11 @@ impl Streams<'_> {
             return Ok(());
         }
         let mut streams = try_join_all(ports.iter().map(|port| self.open(*port))).await?;
+        if let Some((port, _)) = ports.iter().zip(&streams).find(|(_, stream)| !is_event_stream(&stream.headers)) {
+            let property = format!("`Content-Type: {CONTENT_TYPE}` in the response of {}", port.pod);
+            ctx.record(all_present(&delivered, [(property, false)].into_iter()));
+            return Ok(());
+        }
         let ends = join_all(streams.iter_mut().map(|stream| timeout(OPEN_FOR, read(stream, |_| false)))).await;
         let open = ports.iter().zip(&ends).map(|(port, end)| {
             (format!("an open stream of {} after {}", port.pod, HumanDuration(OPEN_FOR)), end.is_err())
@@ -120,12 +127,12 @@ impl Streams<'_> {
     fn ready_pods(&self) -> Vec<(String, String)> {
         let workload = self.ctx.deployment().workload(self.pipeline.workload.as_str());
         let pods = workload.map(|workload| ready::pods_of(workload, &self.ctx.view().snapshot())).unwrap_or_default();
-        let serving = pods.iter().filter(|pod| ready::is_ready(pod) && pod.metadata.deletion_timestamp.is_none());
+        let serving = pods.iter().filter(|pod| ready::is_ready(pod));
         serving.map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect()
     }
 
     async fn open(&self, port: Port<'_>) -> Result<Streamed, Error> {
-        self.send(port, Request::get(&self.events.path).header(header::ACCEPT, "text/event-stream")).await
+        self.send(port, Request::get(&self.events.path).header(header::ACCEPT, CONTENT_TYPE)).await
     }
 
     /// Submits a job to one pod, and returns its id.
@@ -160,6 +167,12 @@ fn too_few(pods: usize, reach: Reach) -> Option<NotObserved> {
         (1, Reach::AllPods) => Some(NotObserved::OneReadyPod),
         _ => None,
     }
+}
+
+/// Whether browsers accept the response: an `EventSource` fails on any other media type.
+fn is_event_stream(headers: &HeaderMap) -> bool {
+    let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    value.split(';').next().is_some_and(|media_type| media_type.trim().eq_ignore_ascii_case(CONTENT_TYPE))
 }
 
 /// Reads a body until it ends or the text so far is enough.
@@ -234,6 +247,15 @@ mod tests {
             let seen = due(text, "a", &jobs, reach);
             assert_eq!(all_present(&check, seen.into_iter()).outcome, expected, "{text} {reach:?}");
         }
+    }
+
+    #[test]
+    fn a_stream_must_have_the_media_type_of_events() {
+        for (value, expected) in [("text/event-stream; charset=utf-8", true), ("text/plain", false)] {
+            let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, value.parse().unwrap())]);
+            assert_eq!(is_event_stream(&headers), expected, "{value}");
+        }
+        assert!(!is_event_stream(&HeaderMap::new()));
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub const CONTENT_TYPE: &str = "text/event-stream";
 /// Interval between heartbeats, and between attempts to reach Redis.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How many events a slow reader may fall behind before it misses some.
+/// How many events a stream may fall behind. After that it gets only heartbeats.
 const BACKLOG: usize = 256;
 
 const CHANNEL: &str = "gauntlet-jobs";

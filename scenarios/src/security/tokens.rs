@@ -106,7 +106,7 @@ async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck)
         return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
     };
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
-    pods.retain(|pod| ready::is_ready(pod) && pod.metadata.deletion_timestamp.is_none());
+    pods.retain(|pod| ready::is_ready(pod));
     if pods.is_empty() {
         return Ok(vec![check.unknown(Finding::not_observed(NotObserved::NoReadyPod))]);
     }
