@@ -24,9 +24,16 @@ overlays:
 
 # In the order of the checklist's groups.
 promises:
+  # What the lines about Secrets have in common. Each of them also has a promise of its own.
   - id: secrets
-    says: Credentials and the certificate come from Secrets, the database's from volundr-db, the key for Anthropic from volundr-anthropic-api
+    says: Every listed Secret is used, and no manifest has a password, key or token in plain text
     reference: volundr.md, Required; Security
+  - id: secrets.database
+    says: The user name and the password for the database come from the Secret volundr-db
+    reference: volundr.md, Required
+  - id: secrets.anthropic
+    says: The key for Anthropic's API comes from the Secret volundr-anthropic-api
+    reference: volundr.md, Required
   - id: ingress.tls
     says: The ingress terminates TLS
     reference: volundr.md, Required
@@ -459,12 +466,28 @@ objects:
       spec:
         template:
           spec:
+            initContainers:
+              - env:
+                  - {name: DATABASE_USERNAME, valueFrom: {secretKeyRef: {name: volundr-db}}}
+                  - {name: DATABASE_PASSWORD, valueFrom: {secretKeyRef: {name: volundr-db}}}
             containers:
               - name: volundr
                 env:
+                  - {name: DATABASE_USERNAME, valueFrom: {secretKeyRef: {name: volundr-db}}}
                   - {name: DATABASE_PASSWORD, valueFrom: {secretKeyRef: {name: volundr-db}}}
+    promise: secrets.database
+  - kind: Deployment
+    name: volundr
+    namespace: volundr
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - name: volundr
+                env:
                   - {name: ANTHROPIC_API_KEY, valueFrom: {secretKeyRef: {name: volundr-anthropic-api}}}
-    promise: secrets
+    promise: secrets.anthropic
   - kind: SecurityPolicy
     name: sessions
     namespace: volundr
@@ -613,7 +636,8 @@ objects:
     has: {spec: {template: {spec: {containers: [{securityContext: {readOnlyRootFilesystem: true}}]}}}}
     promise: security.root
     overlays: [production, alternatives, development]
-  # Every container has requests of CPU and memory, and a limit of memory: `null` matches a field that is not set.
+  # The checklist names no resource, so every container has requests and limits of both CPU and memory. `null` matches a field
+  # that is not set.
   - kind: Deployment
     namespace: volundr
     lacks: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: null}}}]}}}}
@@ -622,6 +646,11 @@ objects:
   - kind: Deployment
     namespace: volundr
     lacks: {spec: {template: {spec: {containers: [{resources: {requests: {memory: null}}}]}}}}
+    promise: resources
+    overlays: [production, alternatives, development]
+  - kind: Deployment
+    namespace: volundr
+    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {cpu: null}}}]}}}}
     promise: resources
     overlays: [production, alternatives, development]
   - kind: Deployment
