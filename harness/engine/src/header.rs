@@ -37,7 +37,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         rerun: options.rerun.run(options.seed),
         document: options.system.contract.document_url.as_ref().map(|url| url.value.clone()),
         promises: promised(&options.system),
-        stand_ins: stand_ins(&options.system.contract),
+        stand_ins: stand_ins(&options.system.contract, options.system.known_objects()),
         has_real_programs: ran_own_programs(&options.system.contract, options.system.known_objects()),
         accepted: options.system.accepted.to_vec(),
         remarks: options.system.remarks.clone(),
@@ -60,9 +60,16 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
     Redactor::sparing(public(contract).into_iter().chain(rerun.names()).chain(scenarios)).naming(names)
 }
 
-fn stand_ins(contract: &Contract) -> BTreeMap<String, String> {
+/// What runs in place of each image. A stand-in program for an image that only other overlays use is left out.
+fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
+    let used = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
+    let used: Vec<&str> = used.map(images::without_tag).collect();
+    let is_unused = |image: &Image| {
+        let is_program = matches!(image.runs, ImageSource::Standin(_));
+        is_program && !used.is_empty() && !used.iter().any(|name| pattern::matches(&image.name.value, name))
+    };
     let name = |image: &Image| Some((image.name.value.clone(), image.stand_in()?));
-    contract.images.iter().filter_map(name).collect()
+    contract.images.iter().filter(|image| !is_unused(image)).filter_map(name).collect()
 }
 
 /// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stand-in, or stores
@@ -141,6 +148,17 @@ mod tests {
         assert_eq!(redactor.text(&command), command);
         assert_eq!(redactor.text("the replicas of giraffe"), "the REDACTED of REDACTED");
         assert_eq!(redactor.text("<pl4nted-secret>"), "<REDACTED>");
+    }
+
+    #[test]
+    fn a_stand_in_program_of_another_overlay_is_not_listed() {
+        let text = "{name: shop, title: shop, document: d, overlays: {o: {path: d, default: true}}, promises: [], \
+            prerequisites: {namespaces: []}, workloads: [], images: [{name: shop/web, runs: {standin: gateway}}]}";
+        let contract = Contract::parse("c", text).unwrap();
+        let pod = |image: &str| serde_json::json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}});
+        for (objects, expected) in [(vec![pod("shop/web:1")], 1), (vec![pod("redis:7")], 0), (vec![], 1)] {
+            assert_eq!(stand_ins(&contract, &objects).len(), expected, "{objects:?}");
+        }
     }
 
     #[test]
