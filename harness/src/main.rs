@@ -17,11 +17,8 @@ use gauntlet_core::ExitCode;
 
 fn main() -> std::process::ExitCode {
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::agent_arguments() {
-        return gauntlet_agent::dispatch(arguments);
-    }
-    if let Some(arguments) = cordum_standins::standin_arguments() {
-        return cordum_standins::dispatch(arguments);
+    if let Some(exit) = bundled_standins::dispatch() {
+        return exit;
     }
     match cli::parse().and_then(start) {
         Ok(exit) => std::process::ExitCode::from(exit.code()),

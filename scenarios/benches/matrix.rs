@@ -38,11 +38,8 @@ const SAMPLE: usize = 24;
 fn main() -> ExitCode {
     // This program is the cluster's server and the agent inside it too.
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::agent_arguments() {
-        return gauntlet_agent::dispatch(arguments);
-    }
-    if let Some(arguments) = cordum_standins::standin_arguments() {
-        return cordum_standins::dispatch(arguments);
+    if let Some(exit) = bundled_standins::dispatch() {
+        return exit;
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
     match tokio::runtime::Runtime::new().map_err(Into::into).and_then(|runtime| runtime.block_on(bench())) {

@@ -49,11 +49,8 @@ const REPLACE_PODS: [&str; 2] = ["release.restart", "pod.kill"];
 fn main() -> std::process::ExitCode {
     // This program is also the cluster's server, and the agent and the stand-ins in its pods.
     gauntlet_provider_embedded::dispatch();
-    if let Some(arguments) = gauntlet_agent::agent_arguments() {
-        return gauntlet_agent::dispatch(arguments);
-    }
-    if let Some(arguments) = cordum_standins::standin_arguments() {
-        return cordum_standins::dispatch(arguments);
+    if let Some(exit) = bundled_standins::dispatch() {
+        return exit;
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
     let mut arguments = Arguments::from_args();
@@ -176,7 +173,8 @@ impl Capacity {
 fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> Trial {
     Trial::test(format!("parts::{}::{}", part.system, part.name), move || {
         let _reserved = futures::executor::block_on(capacity.reserve(part, earlier))?;
-        let overlay = systems::load(part.system)?.contract.deployment(None).map(|it| it.overlay_name.to_owned());
+        let overlay =
+            systems::load(part.system)?.contract.deployment(part.overlay).map(|it| it.overlay_name.to_owned());
         let (system, overlay) = (part.system.to_owned(), overlay.unwrap_or_default());
         let case = Case { system, overlay, mutant: None };
         let tried = scenarios_of(part)?;

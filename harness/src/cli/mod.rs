@@ -75,7 +75,7 @@ fn namespace(text: &str) -> Result<String, String> {
 
 const EXAMPLES: &str = "Examples:
   gauntlet run deploy/overlays/production   check that this deployment comes up and stays up; needs no contract
-  gauntlet run cordum --only redis          a bundled system: the scenarios whose name contains `redis`
+  gauntlet run SYSTEM --only redis          a system of `list`: the scenarios whose name contains `redis`
   gauntlet lint deploy/overlays/production  find mistakes without a cluster, for pull requests
   gauntlet init deploy/overlays/production  propose a contract, so that what the deployment promises is judged too
   gauntlet run ./gauntlet                   a system of your own: the folder with its system.yaml

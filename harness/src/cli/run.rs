@@ -206,5 +206,5 @@ pub enum DiagnosticsFor {
 
 const RUN_EXAMPLES: &str = "Examples:
   gauntlet run deploy/overlays/production    manifests, without a contract
-  gauntlet run cordum --only drain --keep    one scenario; its cluster stays
+  gauntlet run SYSTEM --only drain --keep    one scenario; its cluster stays
   gauntlet run ./gauntlet --cluster kind     your own system, with real images";

@@ -44,7 +44,9 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
         ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
         ("scenarios", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos", "gauntlet-engine"]),
+        ("scenarios/standins", &["gauntlet-agent", "cordum-standins", "kosmos-standins"]),
         ("scenarios/standins/cordum", &["gauntlet-agent"]),
+        ("scenarios/standins/kosmos", &["gauntlet-agent"]),
     ]);
     for (folder, allowed) in allowed {
         let manifest = manifest(folder);
@@ -56,7 +58,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         // as reports do.
         for dependency in own_dependencies(testing) {
             let for_tests = [
-                "cordum-standins",
+                "bundled-standins",
                 "gauntlet-agent",
                 "gauntlet-core",
                 "gauntlet-provider-embedded",
@@ -128,11 +130,7 @@ fn harness_and_scenarios_name_no_system() {
             continue;
         }
         for line in code_of(&file).lines() {
-            let is_help_example = path.starts_with("harness/src/cli/") && line.starts_with("  gauntlet ");
-            // Stand-ins are crates beside their systems, linked in so that Gauntlet is one binary.
-            let links_stand_ins = path == "harness/src/main.rs" && line.contains("_standins::");
-            let names_one = SYSTEMS.iter().any(|name| line.contains(name));
-            assert!(!names_one || is_help_example || links_stand_ins, "{path} names a system: {line}");
+            assert!(!SYSTEMS.iter().any(|name| line.contains(name)), "{path} names a system: {line}");
         }
     }
 }
