@@ -14,7 +14,9 @@ use crate::node::{self, StorePowerLoss, ZoneLoss};
 use crate::postgres::{self, Connections, Restart};
 use crate::procedures::ProceduresPrinted;
 use crate::redis::Failover;
-use crate::replacement::{PodKill, ReleaseMigrate, ReleaseMigration, ReleaseRestart, ReleaseRollback, ReleaseUpgrade};
+use crate::replacement::{
+    PodKill, ReleaseCanary, ReleaseMigrate, ReleaseMigration, ReleaseRestart, ReleaseRollback, ReleaseUpgrade,
+};
 use crate::security::{SecurityAccess, SecurityPods, SecurityTls, SecurityTokens};
 use crate::sse::SseStreams;
 use crate::troubleshooting::TroubleshootingSymptoms;
@@ -55,6 +57,7 @@ pub fn all() -> Vec<&'static dyn Scenario> {
         &ReleaseRestart,
         &ReleaseRollback,
         &ReleaseMigration,
+        &ReleaseCanary,
         &PodKill,
         &ProceduresPrinted,
         &TroubleshootingSymptoms,

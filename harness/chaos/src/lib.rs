@@ -4,12 +4,13 @@
 //! - [`journal`]: the fault journal, written before injection
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
-//!   [`mistake`], [`upgrade`], [`load`], [`database_migration`]: the faults
+//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`]: the faults
 //! - [`commands`]: the state that documented commands may change
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`: the connections used to prove network faults
 
 pub mod api_outage;
+pub mod canary;
 pub mod commands;
 pub mod cordon;
 pub mod cut;

@@ -322,6 +322,17 @@ fn passes_within(why: &str) -> Option<Duration> {
     lacks_account.then_some(ACCOUNT_COMES_WITHIN)
 }
 
+/// The API for an object's kind in its namespace; `None` if the cluster does not serve that kind.
+///
+/// # Errors
+/// The cluster's kinds cannot be listed.
+pub async fn api_of(access: &Access, object: &Value) -> Result<Option<Api<DynamicObject>>, Error> {
+    let kinds = access.kinds().await.with_context(|| "cannot list the kinds of the cluster")?;
+    let Ok((resource, capabilities)) = resolve(&kinds, object) else { return Ok(None) };
+    let namespace = object["metadata"]["namespace"].as_str();
+    Ok(Some(api_for(access, &resource, namespace, capabilities.scope == Scope::Namespaced)))
+}
+
 fn api_for(
     access: &Access,
     resource: &ApiResource,

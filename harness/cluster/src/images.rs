@@ -121,6 +121,7 @@ pub fn pod_spec_path(object: &Value) -> Option<&'static str> {
         "Pod" => Some("/spec"),
         "CronJob" => Some("/spec/jobTemplate/spec/template/spec"),
         "Deployment" | "StatefulSet" | "DaemonSet" | "Job" | "ReplicaSet" => Some("/spec/template/spec"),
+        "Rollout" if object["apiVersion"] == "argoproj.io/v1alpha1" => Some("/spec/template/spec"),
         _ => None,
     }
 }

@@ -97,8 +97,27 @@ pub enum Eviction {
 /// # Errors
 /// Any response that is not an [`Eviction`].
 pub async fn evict(access: &Access, namespace: &str, pod: &str) -> Result<Eviction, Error> {
+    request_eviction(access, namespace, pod, &EvictParams::default()).await
+}
+
+/// How the API would answer an eviction, in a server-side dry run: the pod stays.
+///
+/// # Errors
+/// As [`evict`].
+pub async fn evict_in_dry_run(access: &Access, namespace: &str, pod: &str) -> Result<Eviction, Error> {
+    let mut params = EvictParams::default();
+    params.post_options.dry_run = true;
+    request_eviction(access, namespace, pod, &params).await
+}
+
+async fn request_eviction(
+    access: &Access,
+    namespace: &str,
+    pod: &str,
+    params: &EvictParams,
+) -> Result<Eviction, Error> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), namespace);
-    match pods.evict(pod, &EvictParams::default()).await {
+    match pods.evict(pod, params).await {
         Ok(_) => Ok(Eviction::Granted),
         Err(kube::Error::Api(status)) if is_of_a_budget(&status) => {
             let causes = status.details.iter().flat_map(|details| &details.causes).map(|cause| cause.message.clone());

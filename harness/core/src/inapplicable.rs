@@ -47,6 +47,8 @@ pub enum Inapplicable {
     RbacNotEnforced,
     /// A stand-in runs in place of the program that checks tokens.
     TokensNotChecked,
+    /// No controller has written the status of this Rollout.
+    NoRolloutsController { rollout: String },
 
     /// Free text recorded by an older version of Gauntlet.
     #[serde(untagged)]
@@ -60,6 +62,7 @@ pub enum Inapplicable {
 pub enum ContractEntry {
     /// What accounts may do.
     Access,
+    Canaries,
     /// A store whose clients have certificates.
     ClientCertificates,
     /// Anything that can be compared with manifests alone.

@@ -75,6 +75,12 @@ impl Scenario for NodeLoss {
         let redis = PlacedCluster::find(ctx).await?;
         let node = hardest_with(ctx, &nodes, redis.as_ref())
             .ok_or_else(|| Error::harness("no node that may be disturbed runs pods of the deployment"))?;
-        lose(ctx, node, self.outage, &self.situation, redis.as_ref()).await
+        let fails_over = async {
+            if let Some(redis) = &redis {
+                redis.check_served(ctx, node, &self.situation).await;
+            }
+            Ok(())
+        };
+        lose(ctx, node, self.outage, &self.situation, fails_over).await
     }
 }

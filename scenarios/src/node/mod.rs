@@ -6,8 +6,10 @@
 //! - `outage`: code shared by `loss` and `zone`
 //! - `choice`: which nodes are lost
 //! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
+//! - `budgets`: whether disruption budgets protect the pods that are left
 
 mod avoided;
+mod budgets;
 mod choice;
 mod loss;
 mod outage;

@@ -5,7 +5,6 @@
 //! keep running.
 
 use super::avoided::AfterNotice;
-use crate::redis::placement::PlacedCluster;
 use crate::workload::tool::Tool;
 use crate::workload::{Client, Writers, checks, start_asking};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -29,13 +28,13 @@ const NOTICED_WITHIN: Duration = Duration::from_secs(90);
 const LIMIT: Duration = Duration::from_secs(10);
 
 /// Takes nodes out of service until the cluster detects it, restores them, and judges the deployment's behaviour.
-/// `redis` has to fail over meanwhile.
+/// `once_noticed` makes further checks while they are out.
 pub async fn lose(
     ctx: &ScenarioContext,
     nodes: &[String],
     outage: Outage,
     situation: &Situation,
-    redis: Option<&PlacedCluster<'_>>,
+    once_noticed: impl Future<Output = Result<(), Error>> + Send,
 ) -> Result<(), Error> {
     let others = OnceLock::new();
     let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
@@ -49,9 +48,7 @@ pub async fn lose(
     let stays_away = outage != Outage::Stop;
     let observe = async {
         await_noticed(ctx, nodes).await?;
-        if let Some(redis) = redis {
-            redis.check_served(ctx, nodes, situation).await;
-        }
+        once_noticed.await?;
         if stays_away {
             replace_elsewhere(ctx, nodes, check(names::REPLACED_ELSEWHERE), within).await?;
             return Ok(None);

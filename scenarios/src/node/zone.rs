@@ -1,6 +1,7 @@
 //! `zone.loss`: all nodes of the zone whose loss has the most impact are stopped until the cluster detects it, then
 //! restarted. It needs no contract.
 
+use super::budgets;
 use super::choice::hardest;
 use super::outage::{lose, node_of};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -78,7 +79,8 @@ impl Scenario for ZoneLoss {
         check_quorums(ctx, &snapshot, &zones);
         let nodes = hardest(ctx, &groups)
             .ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?;
-        lose(ctx, nodes, Outage::Stop, &Situation::ZoneLost, None).await
+        let situation = Situation::ZoneLost;
+        lose(ctx, nodes, Outage::Stop, &situation, budgets::check_used_up(ctx, nodes, &situation)).await
     }
 }
 

@@ -2,8 +2,9 @@
 //! release that does not start, `release.upgrade` rolls the deployment out over the previous release, `pod.kill`
 //! deletes a pod of each workload. Every deployment is expected to survive these, so they need no contract. Two do need
 //! one: `release.migrate` runs the documented steps from one overlay to another, and `release.migration` kills a
-//! release's database migration.
+//! release's database migration. `release.canary` follows the steps of an Argo Rollout.
 
+mod canary;
 mod database_migration;
 mod kill;
 mod migrate;
@@ -12,6 +13,7 @@ mod restart;
 mod rollback;
 mod upgrade;
 
+pub use canary::ReleaseCanary;
 pub use database_migration::ReleaseMigration;
 pub use kill::PodKill;
 pub use migrate::{ReleaseMigrate, overlay_before};

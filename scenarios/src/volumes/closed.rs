@@ -6,7 +6,7 @@
 use super::own;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
-use gauntlet_cluster::limit_range;
+use gauntlet_cluster::{apply, limit_range};
 use gauntlet_core::contract::model::Labels;
 use gauntlet_core::contract::volumes::{ClosedVolume, Policy};
 use gauntlet_core::error::WithContext;
@@ -16,7 +16,6 @@ use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DynamicObject, PostParams};
-use kube::core::{GroupVersionKind, TypeMeta};
 use serde_json::{Value, json};
 
 /// The state of the policy engine.
@@ -108,18 +107,9 @@ async fn engine(ctx: &ScenarioContext, policy: &Policy) -> Result<Engine, Error>
         let is_left_out = ctx.rendered_objects().await?.iter().chain(ctx.left_out()).any(|object| is_it(&object));
         return Ok(if is_left_out { Engine::Absent } else { Engine::WithoutPolicy });
     };
-    let text = |field: &Value| field.as_str().unwrap_or_default().to_owned();
-    let types = TypeMeta { api_version: text(&deployed["apiVersion"]), kind: policy.kind.clone() };
-    let doing = || format!("cannot read {} {}", policy.kind, policy.name);
-    let gvk = GroupVersionKind::try_from(&types).with_context(doing)?;
-    let kinds = ctx.access().kinds().await.with_context(doing)?;
-    let Some((resource, _)) = kinds.resolve_gvk(&gvk) else { return Ok(Engine::Absent) };
-    let client = ctx.access().client.clone();
-    let api: Api<DynamicObject> = match deployed["metadata"]["namespace"].as_str() {
-        Some(namespace) => Api::namespaced_with(client, namespace, &resource),
-        None => Api::all_with(client, &resource),
-    };
-    let found = api.get_opt(&policy.name).await.with_context(doing)?;
+    let Some(api) = apply::api_of(ctx.access(), deployed).await? else { return Ok(Engine::Absent) };
+    let found = api.get_opt(&policy.name).await;
+    let found = found.with_context(|| format!("cannot read {} {}", policy.kind, policy.name))?;
     let has_status =
         |object: &DynamicObject| object.data["status"].as_object().is_some_and(|status| !status.is_empty());
     Ok(match found {

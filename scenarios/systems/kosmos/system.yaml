@@ -19,6 +19,10 @@ overlays:
     remark: >-
       the pods of Zeus and the weights of its versions come from the controller of Argo Rollouts: where it is not installed, Zeus runs
       nowhere, and of the canary only its manifests are judged
+  canary-standin:
+    path: deploy/canary-standin
+    rendered: rendered/canary-standin.yaml
+    remark: a stand-in replaces the controller of Argo Rollouts, and ends every pause after 5 s
   staging:
     path: deploy/staging
     rendered: rendered/staging.yaml
@@ -29,7 +33,7 @@ promises:
     says: Agents, databases, observability and Traefik run in a namespace each
     reference: kosmos.md, Cluster Topology, Production Cluster Architecture
   - id: zeus
-    says: Zeus runs three times, answers on 8000 and has its resources
+    says: Zeus runs three times, answers on 8000 and has its resources and probes
     reference: kosmos.md, Deployment Strategies, Rolling Update
     overlays: [production, printed, staging]
   - id: health
@@ -79,13 +83,13 @@ promises:
   - id: storage.local
     says: The volumes of PostgreSQL and MinIO are local paths, each on one node
     reference: kosmos.md, Storage Configuration, Storage Classes
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - id: edge
     says: The API is reached over HTTPS by its host name, at 100 requests a second, from one origin
     reference: kosmos.md, Ingress Configuration, Traefik IngressRoute
     # The route is tested with a Traefik that Gauntlet starts. The deployment's own is a stand-in.
     enforcedBy: Traefik
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - id: rolling.update
     says: An update of Zeus starts one new pod at a time and stops none before that is ready, so that no request fails
     reference: kosmos.md, Deployment Strategies, Rolling Update
@@ -94,7 +98,7 @@ promises:
     says: A new version of Zeus gets 10, 30, 50 and 100 percent of the requests, in 20 minutes
     reference: kosmos.md, Deployment Strategies, Canary Deployment with Argo Rollouts
     enforcedBy: Argo Rollouts
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - id: scaling.pace
     says: Zeus doubles within 15 s, and loses a tenth a minute after 5 quiet minutes
     reference: kosmos.md, Scaling Configuration, Horizontal Pod Autoscaler
@@ -103,7 +107,7 @@ promises:
     says: Nodes are drained, upgraded and brought back one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
     expectations: [kubernetes.drains]
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - id: troubleshooting.resources
     says: Pods for which no node has enough resources are stuck in Pending
     reference: kosmos.md, Troubleshooting, Common Issues
@@ -122,7 +126,7 @@ promises:
   - id: nodes
     says: Three nodes with 4 CPUs, 8 GB and 100 GB each run the control plane and everything else
     reference: kosmos.md, Cluster Topology, Node Specifications
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - id: etcd.backup
     says: Snapshots of etcd are taken, and a cluster is restored from one
     # With servers in place of those within K3s.
@@ -163,6 +167,8 @@ images:
     jobs: {do: *database}
   - name: nuvanta/kosmos-chronos
     runs: {listener: [8000]}
+  - name: argoproj/argo-rollouts
+    runs: {standin: rollouts-controller}
   - name: dragonflydb/dragonfly
     runs: {listener: [6379]}
     nearest: redis-for-dragonfly
@@ -204,7 +210,7 @@ volumes:
     namespace: kosmos-db
     boundToNode: true
     promise: storage.local
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
 
 # The document counts replicas of Zeus alone. Of everything else its diagram shows one, so one is what is held to here.
 workloads:
@@ -212,7 +218,7 @@ workloads:
     kind: Deployment
     namespace: kosmos-core
     labels: {app: zeus-orchestrator}
-    # In canary it is a Rollout, whose pods come from a controller that no cluster here has.
+    # In canary it is a Rollout.
     overlays: [production, printed, staging]
     replicas: 3
     ports:
@@ -290,7 +296,7 @@ workloads:
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: prometheus}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     ports:
       - {name: web, port: 9090}
@@ -299,35 +305,35 @@ workloads:
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: grafana}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     promise: topology
   - name: loki
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: loki}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     promise: topology
   - name: jaeger
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: jaeger}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     promise: topology
   - name: langfuse
     kind: Deployment
     namespace: kosmos-observability
     labels: {app: langfuse}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     promise: topology
   - name: traefik
     kind: Deployment
     namespace: kosmos-ingress
     labels: {app: traefik}
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     replicas: 1
     ports:
       - {name: websecure, port: 443}
@@ -445,7 +451,7 @@ troubleshooting:
       spec: {selector: {app: athena}}
     seen: no-endpoints
     promise: troubleshooting.service
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - symptom: Node NotReady
     seen: node-not-ready
     promise: troubleshooting.node
@@ -495,7 +501,24 @@ procedures:
     expect: drained
     within: 2m
     promise: upgrade
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
+
+# The pauses take 20 minutes, and with the stand-in 15 s.
+canaries:
+  - rollout: zeus-orchestrator
+    namespace: kosmos-core
+    ingressRoute: kosmos-api
+    weights: [10, 30, 50, 100]
+    within: 25m
+    promise: canary
+    overlays: [canary]
+  - rollout: zeus-orchestrator
+    namespace: kosmos-core
+    ingressRoute: kosmos-api
+    weights: [10, 30, 50, 100]
+    within: 2m
+    promise: canary
+    overlays: [canary-standin]
 
 # Assertions that fit no other table.
 objects:
@@ -534,14 +557,14 @@ objects:
                   - {name: POSTGRES_HOST, valueFrom: {secretKeyRef: {name: kosmos-db-credentials, key: host}}}
                   - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: kosmos-db-credentials, key: password}}}
     promise: credentials
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - kind: Rollout
     name: zeus-orchestrator
     namespace: kosmos-core
     has: {spec: {template: {spec: {serviceAccountName: kosmos-agent}}}}
     lacks: {spec: {template: {spec: {automountServiceAccountToken: false}}}}
     promise: account
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - kind: IngressRoute
     name: kosmos-api
     namespace: kosmos-ingress
@@ -557,6 +580,18 @@ objects:
     namespace: kosmos-core
     has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /health, port: 8000}, initialDelaySeconds: 30}}]}}}}
     promise: health.liveness
+    overlays: [production, printed, staging]
+  - kind: Deployment
+    name: zeus-orchestrator
+    namespace: kosmos-core
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - livenessProbe: {periodSeconds: 10}
+                readinessProbe: {initialDelaySeconds: 5, periodSeconds: 5}
+    promise: zeus
     overlays: [production, printed, staging]
   - kind: Deployment
     name: athena-knowledge
@@ -629,13 +664,13 @@ objects:
             middlewares: [{name: rate-limit}, {name: cors-headers}]
         tls: {certResolver: letsencrypt}
     promise: edge
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - kind: Middleware
     name: rate-limit
     namespace: kosmos-ingress
     has: {spec: {rateLimit: {average: 100, burst: 200}}}
     promise: edge
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - kind: Middleware
     name: cors-headers
     namespace: kosmos-ingress
@@ -645,7 +680,7 @@ objects:
           accessControlAllowOriginList: ["https://kosmos.nuvanta-holding.com"]
           accessControlAllowMethods: [GET, POST, PUT, DELETE, OPTIONS]
     promise: edge
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
   - kind: Deployment
     name: zeus-orchestrator
     namespace: kosmos-core
@@ -671,13 +706,13 @@ objects:
             trafficRouting: {traefik: {weightedTraefikServiceName: zeus-weighted}}
     inOrder: true
     promise: canary
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - kind: IngressRoute
     name: kosmos-api
     namespace: kosmos-ingress
     has: {spec: {routes: [{services: [{kind: TraefikService, name: zeus-weighted}]}]}}
     promise: canary
-    overlays: [canary]
+    overlays: [canary, canary-standin]
   - kind: Deployment
     namespace: kosmos-core
     has: {spec: {template: {spec: {serviceAccountName: kosmos-agent}}}}
@@ -736,13 +771,13 @@ limits:
 
 # Nodes depend on the installation: this only checks that everything fits on three of this size. The document gives no size for
 # the node of staging.
-nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary]}
+nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary, canary-standin]}
 
 # Findings of FINDINGS.md.
 accepted:
   - promise: nodes
     check: deployment.conformance/volumes
-    overlays: [production, printed, canary]
+    overlays: [production, printed, canary, canary-standin]
     reason: MinIO's claim of 100Gi is larger than the disk of any node (finding 15)
     link: FINDINGS.md#finding-15
   - promise: scaling

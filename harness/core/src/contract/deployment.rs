@@ -2,6 +2,7 @@
 
 use super::accepted::AcceptedFailure;
 use super::access::AccountAccess;
+use super::canary::Canary;
 use super::migration::Migration;
 use super::model::{Contract, Only, Overlay, Promise, Ref};
 use super::object::ObjectFields;
@@ -98,6 +99,7 @@ impl<'a> Deployment<'a> {
         objects: |c| &c.objects => ObjectFields;
         troubleshooting: |c| &c.troubleshooting => Symptom;
         procedures: |c| &c.procedures => Procedure;
+        canaries: |c| &c.canaries => Canary;
         promises: |c| &c.promises => Promise;
         accepted_failures: |c| &c.accepted => AcceptedFailure;
     }

@@ -61,6 +61,7 @@ impl Deployment<'_> {
         let autoscalers = self.autoscalers().flat_map(|it| scaling.map(|name| (it.promise.as_ref(), name)));
         let symptoms = self.troubleshooting().map(|it| (Some(&it.promise), "troubleshooting.symptoms"));
         let procedures = self.procedures().map(|it| (Some(&it.promise), "procedures.printed"));
+        let canaries = self.canaries().map(|it| (Some(&it.promise), "release.canary"));
         let access = self.access().map(|it| (Some(&it.promise), "security.access"));
         let identities = self.tokens().filter_map(|it| Some(&it.identity.as_ref()?.promise));
         let tokens = self.tokens().map(|it| &it.promise).chain(identities).map(|it| (Some(it), "security.tokens"));
@@ -72,6 +73,7 @@ impl Deployment<'_> {
             .chain(autoscalers)
             .chain(symptoms)
             .chain(procedures)
+            .chain(canaries)
             .chain(listening)
             .chain(limits)
             .collect()

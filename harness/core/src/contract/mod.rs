@@ -6,7 +6,7 @@
 //! - [`access`]: what accounts may do with the Kubernetes API; [`volumes`]: what volumes do
 //! - [`tokens`]: requests that need a valid token
 //! - [`store`]: data stores, backups
-//! - [`migration`]: migrations from one overlay to another
+//! - [`migration`]: migrations from one overlay to another; [`canary`]: canary releases
 //! - [`object`]: fields of single objects
 //! - [`policy`]: budgets, quorums, quota, autoscaling, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
@@ -20,6 +20,7 @@
 
 pub mod accepted;
 pub mod access;
+pub mod canary;
 pub mod check;
 pub mod deployment;
 pub mod judged_by;

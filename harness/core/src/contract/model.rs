@@ -2,6 +2,7 @@
 
 use super::accepted::AcceptedFailure;
 use super::access::AccountAccess;
+use super::canary::Canary;
 use super::migration::Migration;
 use super::network::Network;
 use super::object::ObjectFields;
@@ -86,6 +87,8 @@ pub struct Contract {
     /// In the order in which they are followed.
     #[serde(default)]
     pub procedures: Vec<Procedure>,
+    #[serde(default)]
+    pub canaries: Vec<Canary>,
     #[serde(default)]
     pub pipelines: Vec<Pipeline>,
     /// The requests that clients send to Services, and their limits.

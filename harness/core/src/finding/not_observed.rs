@@ -120,6 +120,8 @@ pub enum NotObserved {
     ConfigurationInUse { workload: String },
     /// Nothing existed before a procedure that it could have changed.
     NothingToChange,
+    /// A canary release left the pauses with these step indexes before their weights were read.
+    PausesMissed { steps: Vec<usize> },
     /// This machine has no `promtool`.
     NoPromtool,
     /// The output of `promtool` when it could not replay the cause of an alert.

@@ -46,6 +46,9 @@ pub fn inapplicable(cause: &Inapplicable) -> String {
         Inapplicable::TokensNotChecked => {
             "the program that checks tokens does not run: a stand-in answers every request".to_owned()
         }
+        Inapplicable::NoRolloutsController { rollout } => {
+            format!("the controller of Argo Rollouts does not run: {rollout} has no pods, so no weight can be checked")
+        }
         Inapplicable::Recorded(text) => text.clone(),
     }
 }
@@ -53,6 +56,7 @@ pub fn inapplicable(cause: &Inapplicable) -> String {
 fn not_in_contract(entry: ContractEntry) -> &'static str {
     match entry {
         ContractEntry::Access => "the contract does not say what accounts may do",
+        ContractEntry::Canaries => "the contract lists no `canaries`",
         ContractEntry::ClientCertificates => "the contract promises no store whose clients have certificates",
         ContractEntry::Conformance => "the contract promises nothing that manifests alone show",
         ContractEntry::Connections => "the contract does not say how many PostgreSQL connections pods keep open",

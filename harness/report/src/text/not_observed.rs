@@ -80,6 +80,10 @@ pub fn not_observed(reason: &NotObserved) -> String {
             return format!("only {workload} itself could tell which configuration it uses");
         }
         NotObserved::NothingToChange => "nothing existed before that could have changed",
+        NotObserved::PausesMissed { steps } => {
+            let steps: Vec<String> = steps.iter().map(usize::to_string).collect();
+            return format!("the release passed its pauses at step index {} before a share was read", steps.join(", "));
+        }
         NotObserved::NoEndpoint => "the contract names no endpoint for it",
         NotObserved::OneReadyPod => "its Service has only one ready pod, which serves every client",
         NotObserved::SlowRequests { sent, within_us, per_second } => {

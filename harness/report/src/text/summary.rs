@@ -234,6 +234,9 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (names::TOKENS_REQUIRED, Finding::Conformance { properties, differences }) => {
             format!("{of} does not check tokens as promised: {}", conformance(properties, differences))
         }
+        (names::CANARY_WEIGHTS, Finding::Conformance { properties, differences }) => {
+            format!("a new version of {of} gets other shares than promised: {}", conformance(properties, differences))
+        }
         (_, Finding::Conformance { properties, differences }) => {
             format!("{of} is not deployed as promised: {}", conformance(properties, differences))
         }

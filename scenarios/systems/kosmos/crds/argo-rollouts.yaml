@@ -11,11 +11,16 @@ spec:
     - name: v1alpha1
       served: true
       storage: true
+      subresources:
+        status: {}
       schema:
         openAPIV3Schema:
           type: object
           required: [spec]
           properties:
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
             spec:
               type: object
               x-kubernetes-preserve-unknown-fields: true

@@ -79,6 +79,7 @@ fn overlays(findings: &mut Findings<'_>) {
         .chain(c.objects.iter().map(|x| &x.overlays))
         .chain(c.troubleshooting.iter().map(|x| &x.overlays))
         .chain(c.procedures.iter().map(|x| &x.overlays))
+        .chain(c.canaries.iter().map(|x| &x.overlays))
         .chain(c.monitoring.iter().map(|x| &x.overlays))
         .chain(c.nodes.iter().map(|x| &x.overlays))
         .chain(c.pipelines.iter().map(|x| &x.overlays))
@@ -126,6 +127,7 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.objects.iter().map(|x| &x.promise))
         .chain(c.troubleshooting.iter().map(|x| &x.promise))
         .chain(c.procedures.iter().map(|x| &x.promise))
+        .chain(c.canaries.iter().map(|x| &x.promise))
         .chain(c.connections.iter().map(|x| &x.promise))
         .chain(c.budgets.iter().map(|x| &x.promise))
         .chain(c.migrations.iter().map(|x| &x.promise))
@@ -192,6 +194,7 @@ fn namespaces_and_prerequisites(findings: &mut Findings<'_>) {
         .chain(c.volumes.iter().map(|x| &x.namespace))
         .chain(c.troubleshooting.iter().filter_map(|x| x.cause.as_ref()).map(|cause| &cause.namespace))
         .chain(c.migrations.iter().map(|x| &x.namespace))
+        .chain(c.canaries.iter().map(|x| &x.namespace))
         .chain(c.overlays.values().filter_map(|x| x.namespace.as_ref()))
         .chain(c.limits.iter().map(|x| &x.namespace));
     for namespace in used {

@@ -1,0 +1,282 @@
+//! `release.canary`: a new version of an Argo Rollout is released, and must get the promised share of requests at each
+//! pause and at the end.
+//!
+//! The share is computed from the objects that route requests, as the controller has changed them, and from the ready
+//! pods ([`shares`]). No request is sent: the response of a real program does not show its version.
+
+mod shares;
+
+use futures::future::try_join_all;
+use gauntlet_chaos::canary::CanaryRelease;
+use gauntlet_cluster::apply;
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::canary::Canary;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::event::Phase;
+use gauntlet_core::finding::{NotObserved, PropertyDifference};
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::manifests::list;
+use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Info, Subject, names};
+use gauntlet_engine::{Scenario, ScenarioContext};
+use kube::api::{Api, DynamicObject};
+use serde_json::{Value, json};
+use shares::Routing;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+/// How long a controller may take to write the first status of a Rollout, after all other workloads are ready.
+const CONTROLLER_ACTS_WITHIN: Duration = Duration::from_secs(15);
+
+/// How long Services and pods may lag behind a Rollout that reports that it is complete.
+const SETTLES_WITHIN: Duration = Duration::from_secs(30);
+
+pub struct ReleaseCanary;
+
+impl Scenario for ReleaseCanary {
+    fn info(&self) -> Info {
+        Info {
+            name: "release.canary",
+            summary: "a new version of an Argo Rollout is released: at each step it gets the promised share of requests",
+            needs: &[],
+            cluster: ClusterNeed::Shared,
+            deadline: HumanDuration::from_secs(7200),
+        }
+    }
+
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        deployment.canaries().next().map(drop).ok_or(Inapplicable::NotInContract { entry: ContractEntry::Canaries })
+    }
+
+    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        for canary in ctx.deployment().canaries() {
+            let release = Release::find(ctx, canary).await?;
+            if !release.has_controller().await? {
+                ctx.inapplicable(Inapplicable::NoRolloutsController { rollout: canary.rollout.value.clone() });
+                return Ok(());
+            }
+            release.judge().await?;
+        }
+        Ok(())
+    }
+}
+
+/// A deployed object, to be read again.
+struct Live<'a> {
+    api: Api<DynamicObject>,
+    deployed: &'a Value,
+}
+
+impl<'a> Live<'a> {
+    async fn of(ctx: &ScenarioContext, deployed: &'a Value) -> Result<Self, Error> {
+        let api = apply::api_of(ctx.access(), deployed).await?;
+        let api = api.ok_or_else(|| Error::harness(format!("the cluster has no kind {}", deployed["kind"])))?;
+        Ok(Self { api, deployed })
+    }
+
+    async fn read(&self) -> Result<Value, Error> {
+        let (kind, name) = (&self.deployed["kind"], self.deployed["metadata"]["name"].as_str().unwrap_or_default());
+        Ok(json!(self.api.get(name).await.with_context(|| format!("cannot read the {kind} {name}"))?))
+    }
+}
+
+/// The release of one Rollout.
+struct Release<'a> {
+    ctx: &'a ScenarioContext,
+    canary: &'a Canary,
+    rollout: Live<'a>,
+    routing: Vec<Live<'a>>,
+    /// The last share that was read during each pause, by the index of its step.
+    shares: Mutex<BTreeMap<usize, String>>,
+}
+
+impl<'a> Release<'a> {
+    async fn find(ctx: &'a ScenarioContext, canary: &'a Canary) -> Result<Self, Error> {
+        let (namespace, name) = (canary.namespace.as_str(), canary.rollout.as_str());
+        let is_it = |it: &&Value| {
+            it["kind"] == "Rollout" && it["metadata"]["name"] == name && it["metadata"]["namespace"] == namespace
+        };
+        let found = ctx.deployed_objects().iter().find(is_it).filter(|it| it["spec"]["template"]["spec"].is_object());
+        let rollout = found.ok_or_else(|| {
+            Error::harness(format!("cannot release {namespace}/{name}: there is no such Rollout with a pod template"))
+                .hint("correct `canaries` in the contract; a Rollout with a `workloadRef` is not supported")
+        })?;
+        let routes = |it: &&Value| ["IngressRoute", "TraefikService", "Service"].iter().any(|kind| it["kind"] == *kind);
+        let routing = try_join_all(ctx.deployed_objects().iter().filter(routes).map(|it| Live::of(ctx, it))).await?;
+        Ok(Self { ctx, canary, rollout: Live::of(ctx, rollout).await?, routing, shares: Mutex::default() })
+    }
+
+    /// Whether the Rollout has a status, or ReplicaSets: a controller that fails on it may write none.
+    async fn has_controller(&self) -> Result<bool, Error> {
+        let is_observed = async || {
+            let rollout = self.rollout.read().await.map_err(|error| error.message)?;
+            let sets = self.ctx.view().snapshot().replica_sets;
+            let mut owners = sets.iter().flat_map(|set| set.metadata.owner_references.iter().flatten());
+            let has_set = owners.any(|owner| rollout["metadata"]["uid"] == owner.uid.as_str());
+            (has_set || rollout["status"]["phase"].is_string()).then_some(()).ok_or("it has no status".to_owned())
+        };
+        let observed = self.ctx.poll_until("a controller to act on the Rollout", CONTROLLER_ACTS_WITHIN, is_observed);
+        let is_observed = observed.await.is_ok();
+        // An API that does not answer is an error, and no reason to skip.
+        self.rollout.read().await.map(|_| is_observed)
+    }
+
+    async fn judge(&self) -> Result<(), Error> {
+        let (ctx, completes) = (self.ctx, self.check(names::CANARY_COMPLETES));
+        ctx.phase(Phase::Control);
+        let before = match self.await_complete(ctx.deployment().contract.steady_state.within.0).await {
+            Ok(rollout) => rollout,
+            Err(late) => {
+                ctx.without_fault();
+                ctx.record(completes.broken(late.finding(None)));
+                return Ok(());
+            }
+        };
+        let observe = async {
+            match self.await_complete(self.canary.within.0).await {
+                Ok(rollout) => {
+                    ctx.record(completes.held(Finding::AsExpected));
+                    ctx.record(self.weights(&rollout).await?);
+                }
+                Err(late) => ctx.record(completes.broken(late.finding(None))),
+            }
+            Ok(())
+        };
+        let control = Control::Clean { finding: Finding::AsExpected };
+        ctx.with_fault(CanaryRelease::new(self.rollout.api.clone(), &before), &control, observe).await.map(drop)
+    }
+
+    /// Waits until the Rollout's current version is its stable one, and reads the share during every pause.
+    async fn await_complete(&self, within: Duration) -> Result<Value, TimedOut<String>> {
+        let is_complete = async || {
+            let rollout = self.follow().await.map_err(|error| error.message)?;
+            incomplete(&rollout).map_or(Ok(rollout), Err)
+        };
+        self.ctx.poll_until(&format!("the release of {}", self.canary.rollout.value), within, is_complete).await
+    }
+
+    /// Reads the Rollout, and its share if it is paused. A share counts only if the pause lasted while it was read.
+    async fn follow(&self) -> Result<Value, Error> {
+        let rollout = self.rollout.read().await?;
+        if let Some(step) = paused_at(&rollout) {
+            let share = self.share(&rollout).await?;
+            if paused_at(&self.rollout.read().await?) == Some(step) {
+                self.shares.lock().unwrap_or_else(PoisonError::into_inner).insert(step, share);
+            }
+        }
+        Ok(rollout)
+    }
+
+    async fn share(&self, rollout: &Value) -> Result<String, Error> {
+        let objects = try_join_all(self.routing.iter().map(Live::read)).await?;
+        let pods = self.ctx.view().snapshot().pods;
+        Ok(Routing { objects: &objects, pods: &pods }.share(&self.canary.ingress_route, rollout))
+    }
+
+    /// Judges the shares of a release that is complete.
+    async fn weights(&self, rollout: &Value) -> Result<CheckResult, Error> {
+        let promised = self.canary.weights.last().map(u8::to_string);
+        let is_settled = async || match self.share(rollout).await {
+            Ok(share) if Some(&share) == promised.as_ref() => Ok(()),
+            Ok(share) => Err(share),
+            Err(error) => Err(error.message),
+        };
+        // A share that does not settle is judged below.
+        let _ = self.ctx.poll_until("the final share", SETTLES_WITHIN, is_settled).await;
+        let at_end = self.share(rollout).await?;
+        let in_pauses = self.shares.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        Ok(compare(&self.check(names::CANARY_WEIGHTS), &self.canary.weights, rollout, in_pauses, at_end))
+    }
+
+    fn check(&self, name: &str) -> Check {
+        self.ctx.check(name, self.canary.promise.as_str()).about(Subject::workload(self.canary.rollout.as_str()))
+    }
+}
+
+/// The index of the step at which the Rollout is paused.
+fn paused_at(rollout: &Value) -> Option<usize> {
+    let status = &rollout["status"];
+    status["currentStepIndex"].as_u64().filter(|_| status["phase"] == "Paused")?.try_into().ok()
+}
+
+/// The state of a Rollout whose release is not complete.
+fn incomplete(rollout: &Value) -> Option<String> {
+    let status = &rollout["status"];
+    if status["phase"] == "Healthy" && status["stableRS"] == status["currentPodHash"] {
+        return None;
+    }
+    let step = status["currentStepIndex"].as_u64().map(|index| format!(" at step index {index}"));
+    let message = status["message"].as_str().map(|message| format!(": {message}"));
+    let phase = status["phase"].as_str().unwrap_or("no status");
+    Some(format!("{phase}{}{}", step.unwrap_or_default(), message.unwrap_or_default()))
+}
+
+/// Compares the shares that were read with the promised weights. Consecutive equal ones count once.
+fn compare(
+    check: &Check,
+    promised: &[u8],
+    rollout: &Value,
+    in_pauses: BTreeMap<usize, String>,
+    at_end: String,
+) -> CheckResult {
+    let steps = list(&rollout["spec"]["strategy"]["canary"], "steps").enumerate();
+    let missed = steps.filter(|(index, step)| step["pause"].is_object() && !in_pauses.contains_key(index));
+    let steps: Vec<usize> = missed.map(|(index, _)| index).collect();
+    if !steps.is_empty() {
+        return check.unknown(Finding::not_observed(NotObserved::PausesMissed { steps }));
+    }
+    let joined = |mut shares: Vec<String>| {
+        shares.dedup();
+        shares.join(", ")
+    };
+    let found = joined(in_pauses.into_values().chain([at_end]).collect());
+    let expected = joined(promised.iter().map(u8::to_string).collect());
+    let property = "percent of requests at each step";
+    let properties = vec![format!("{property}: {found}")];
+    match found == expected {
+        true => check.held(Finding::Conformance { properties, differences: vec![] }),
+        false => {
+            let differences = vec![PropertyDifference::new(property, expected, found)];
+            check.broken(Finding::Conformance { properties, differences })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::Outcome;
+
+    #[test]
+    fn shares_must_be_the_promised_ones_in_their_order() {
+        let steps = json!([{"setWeight": 10}, {"pause": {}}, {"setWeight": 50}, {"pause": {}}]);
+        let rollout = json!({"spec": {"strategy": {"canary": {"steps": steps}}}});
+        let check = Check::new("release.canary", names::CANARY_WEIGHTS, "canary");
+        for (in_pauses, at_end, expected) in [
+            (&[(1, "10"), (3, "50")][..], "100", Outcome::Held),
+            (&[(1, "50"), (3, "10")], "100", Outcome::Broken),
+            (&[(1, "10"), (3, "10")], "100", Outcome::Broken),
+            (&[(1, "10"), (3, "50")], "50", Outcome::Broken),
+            (&[(1, "10")], "100", Outcome::Unknown),
+        ] {
+            let shares = in_pauses.iter().map(|(step, share)| (*step, (*share).to_owned())).collect();
+            let result = compare(&check, &[10, 50, 100], &rollout, shares, at_end.to_owned());
+            assert_eq!(result.outcome, expected, "{in_pauses:?} {at_end}");
+        }
+    }
+
+    #[test]
+    fn a_release_is_complete_once_its_version_is_stable_and_healthy() {
+        for (status, expected) in [
+            (json!({"phase": "Healthy", "stableRS": "a", "currentPodHash": "a"}), None),
+            (json!({"phase": "Healthy", "stableRS": "a", "currentPodHash": "b"}), Some("Healthy")),
+            (json!({"phase": "Degraded", "currentStepIndex": 2, "message": "m"}), Some("Degraded at step index 2: m")),
+            (json!(null), Some("no status")),
+        ] {
+            assert_eq!(incomplete(&json!({"status": status})).as_deref(), expected, "{status}");
+        }
+    }
+}

@@ -1,0 +1,2370 @@
+---
+{
+  "apiVersion": "v1",
+  "kind": "Namespace",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos",
+      "environment": "production"
+    },
+    "name": "kosmos-core"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Namespace",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos",
+      "tier": "data"
+    },
+    "name": "kosmos-db"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Namespace",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos",
+      "tier": "edge"
+    },
+    "name": "kosmos-ingress"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Namespace",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos",
+      "tier": "monitoring"
+    },
+    "name": "kosmos-observability"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Namespace",
+  "metadata": {
+    "name": "kosmos-rollouts"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ResourceQuota",
+  "metadata": {
+    "name": "kosmos-core-quota",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "hard": {
+      "limits.cpu": "8",
+      "limits.memory": "16Gi",
+      "persistentvolumeclaims": "10",
+      "pods": "50",
+      "requests.cpu": "6",
+      "requests.memory": "12Gi",
+      "services": "20"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ResourceQuota",
+  "metadata": {
+    "name": "kosmos-db-quota",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "hard": {
+      "limits.cpu": "4",
+      "limits.memory": "12Gi"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ResourceQuota",
+  "metadata": {
+    "name": "kosmos-ingress-quota",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "hard": {
+      "limits.cpu": "1",
+      "limits.memory": "2Gi"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ResourceQuota",
+  "metadata": {
+    "name": "kosmos-observability-quota",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "hard": {
+      "limits.cpu": "2",
+      "limits.memory": "4Gi"
+    }
+  }
+}
+---
+{
+  "apiVersion": "storage.k8s.io/v1",
+  "kind": "StorageClass",
+  "metadata": {
+    "annotations": {
+      "storageclass.kubernetes.io/is-default-class": "true"
+    },
+    "name": "local-path"
+  },
+  "provisioner": "rancher.io/local-path",
+  "reclaimPolicy": "Delete",
+  "volumeBindingMode": "WaitForFirstConsumer"
+}
+---
+{
+  "apiVersion": "storage.k8s.io/v1",
+  "kind": "StorageClass",
+  "metadata": {
+    "name": "local-path-retain"
+  },
+  "provisioner": "rancher.io/local-path",
+  "reclaimPolicy": "Retain",
+  "volumeBindingMode": "WaitForFirstConsumer"
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ServiceAccount",
+  "metadata": {
+    "name": "kosmos-agent",
+    "namespace": "kosmos-core"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ServiceAccount",
+  "metadata": {
+    "name": "traefik",
+    "namespace": "kosmos-ingress"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "ServiceAccount",
+  "metadata": {
+    "name": "rollouts-controller",
+    "namespace": "kosmos-rollouts"
+  }
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "Role",
+  "metadata": {
+    "name": "kosmos-agent-role",
+    "namespace": "kosmos-core"
+  },
+  "rules": [
+    {
+      "apiGroups": [
+        ""
+      ],
+      "resources": [
+        "configmaps",
+        "secrets"
+      ],
+      "verbs": [
+        "get",
+        "list",
+        "watch"
+      ]
+    },
+    {
+      "apiGroups": [
+        ""
+      ],
+      "resources": [
+        "pods"
+      ],
+      "verbs": [
+        "get",
+        "list"
+      ]
+    }
+  ]
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "ClusterRole",
+  "metadata": {
+    "name": "kosmos-rollouts-controller"
+  },
+  "rules": [
+    {
+      "apiGroups": [
+        "argoproj.io"
+      ],
+      "resources": [
+        "rollouts"
+      ],
+      "verbs": [
+        "list"
+      ]
+    },
+    {
+      "apiGroups": [
+        "argoproj.io"
+      ],
+      "resources": [
+        "rollouts/status"
+      ],
+      "verbs": [
+        "patch"
+      ]
+    },
+    {
+      "apiGroups": [
+        "apps"
+      ],
+      "resources": [
+        "replicasets"
+      ],
+      "verbs": [
+        "list",
+        "create",
+        "patch"
+      ]
+    },
+    {
+      "apiGroups": [
+        ""
+      ],
+      "resources": [
+        "services"
+      ],
+      "verbs": [
+        "patch"
+      ]
+    },
+    {
+      "apiGroups": [
+        "traefik.containo.us"
+      ],
+      "resources": [
+        "traefikservices"
+      ],
+      "verbs": [
+        "get",
+        "patch"
+      ]
+    }
+  ]
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "ClusterRole",
+  "metadata": {
+    "name": "kosmos-traefik"
+  },
+  "rules": [
+    {
+      "apiGroups": [
+        ""
+      ],
+      "resources": [
+        "services",
+        "endpoints",
+        "secrets"
+      ],
+      "verbs": [
+        "get",
+        "list",
+        "watch"
+      ]
+    },
+    {
+      "apiGroups": [
+        "traefik.containo.us",
+        "traefik.io"
+      ],
+      "resources": [
+        "*"
+      ],
+      "verbs": [
+        "get",
+        "list",
+        "watch"
+      ]
+    }
+  ]
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "RoleBinding",
+  "metadata": {
+    "name": "kosmos-agent-binding",
+    "namespace": "kosmos-core"
+  },
+  "roleRef": {
+    "apiGroup": "rbac.authorization.k8s.io",
+    "kind": "Role",
+    "name": "kosmos-agent-role"
+  },
+  "subjects": [
+    {
+      "kind": "ServiceAccount",
+      "name": "kosmos-agent",
+      "namespace": "kosmos-core"
+    }
+  ]
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "ClusterRoleBinding",
+  "metadata": {
+    "name": "kosmos-rollouts-controller"
+  },
+  "roleRef": {
+    "apiGroup": "rbac.authorization.k8s.io",
+    "kind": "ClusterRole",
+    "name": "kosmos-rollouts-controller"
+  },
+  "subjects": [
+    {
+      "kind": "ServiceAccount",
+      "name": "rollouts-controller",
+      "namespace": "kosmos-rollouts"
+    }
+  ]
+}
+---
+{
+  "apiVersion": "rbac.authorization.k8s.io/v1",
+  "kind": "ClusterRoleBinding",
+  "metadata": {
+    "name": "kosmos-traefik"
+  },
+  "roleRef": {
+    "apiGroup": "rbac.authorization.k8s.io",
+    "kind": "ClusterRole",
+    "name": "kosmos-traefik"
+  },
+  "subjects": [
+    {
+      "kind": "ServiceAccount",
+      "name": "traefik",
+      "namespace": "kosmos-ingress"
+    }
+  ]
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Secret",
+  "metadata": {
+    "name": "kosmos-db-credentials",
+    "namespace": "kosmos-core"
+  },
+  "stringData": {
+    "host": "postgres.kosmos-db.svc",
+    "password": "only-for-tests"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Secret",
+  "metadata": {
+    "name": "minio-credentials",
+    "namespace": "kosmos-db"
+  },
+  "stringData": {
+    "password": "only-for-tests",
+    "user": "kosmos"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Secret",
+  "metadata": {
+    "name": "postgres-credentials",
+    "namespace": "kosmos-db"
+  },
+  "stringData": {
+    "password": "only-for-tests"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Secret",
+  "metadata": {
+    "name": "langfuse-settings",
+    "namespace": "kosmos-observability"
+  },
+  "stringData": {
+    "DATABASE_URL": "postgresql://postgres:only-for-tests@postgres.kosmos-db.svc:5432/postgres",
+    "NEXTAUTH_SECRET": "only-for-tests",
+    "NEXTAUTH_URL": "http://langfuse.kosmos-observability.svc:3000",
+    "SALT": "only-for-tests"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos"
+    },
+    "name": "athena-knowledge",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "metrics",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "athena-knowledge"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos"
+    },
+    "name": "chronos",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "metrics",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "chronos"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos"
+    },
+    "name": "hermes",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "metrics",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "hermes"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "zeus-canary",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "http",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "zeus-orchestrator"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "labels": {
+      "app.kubernetes.io/part-of": "kosmos"
+    },
+    "name": "zeus-orchestrator",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "metrics",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "zeus-orchestrator"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "zeus-stable",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "http",
+        "port": 8000
+      }
+    ],
+    "selector": {
+      "app": "zeus-orchestrator"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "dragonfly",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "redis",
+        "port": 6379
+      }
+    ],
+    "selector": {
+      "app": "dragonfly"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "minio",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "api",
+        "port": 9000
+      }
+    ],
+    "selector": {
+      "app": "minio"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "nats",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "client",
+        "port": 4222
+      },
+      {
+        "name": "monitor",
+        "port": 8222
+      }
+    ],
+    "selector": {
+      "app": "nats"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "postgres",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "postgres",
+        "port": 5432
+      }
+    ],
+    "selector": {
+      "app": "postgres"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "traefik",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "websecure",
+        "port": 443
+      }
+    ],
+    "selector": {
+      "app": "traefik"
+    },
+    "type": "LoadBalancer"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "grafana",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "web",
+        "port": 3000
+      }
+    ],
+    "selector": {
+      "app": "grafana"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "jaeger",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "query",
+        "port": 16686
+      }
+    ],
+    "selector": {
+      "app": "jaeger"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "langfuse",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "web",
+        "port": 3000
+      }
+    ],
+    "selector": {
+      "app": "langfuse"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "loki",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "http",
+        "port": 3100
+      }
+    ],
+    "selector": {
+      "app": "loki"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "Service",
+  "metadata": {
+    "name": "prometheus",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "ports": [
+      {
+        "name": "web",
+        "port": 9090
+      }
+    ],
+    "selector": {
+      "app": "prometheus"
+    }
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "LimitRange",
+  "metadata": {
+    "name": "kosmos-default-limits",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "limits": [
+      {
+        "default": {
+          "cpu": "500m",
+          "memory": "512Mi"
+        },
+        "defaultRequest": {
+          "cpu": "100m",
+          "memory": "128Mi"
+        },
+        "max": {
+          "cpu": "2",
+          "memory": "4Gi"
+        },
+        "min": {
+          "cpu": "50m",
+          "memory": "64Mi"
+        },
+        "type": "Container"
+      }
+    ]
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "LimitRange",
+  "metadata": {
+    "name": "kosmos-default-limits",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "limits": [
+      {
+        "default": {
+          "cpu": "100m",
+          "memory": "128Mi"
+        },
+        "defaultRequest": {
+          "cpu": "50m",
+          "memory": "64Mi"
+        },
+        "type": "Container"
+      }
+    ]
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "LimitRange",
+  "metadata": {
+    "name": "kosmos-default-limits",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "limits": [
+      {
+        "default": {
+          "cpu": "100m",
+          "memory": "128Mi"
+        },
+        "defaultRequest": {
+          "cpu": "50m",
+          "memory": "64Mi"
+        },
+        "type": "Container"
+      }
+    ]
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "LimitRange",
+  "metadata": {
+    "name": "kosmos-default-limits",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "limits": [
+      {
+        "default": {
+          "cpu": "100m",
+          "memory": "128Mi"
+        },
+        "defaultRequest": {
+          "cpu": "50m",
+          "memory": "64Mi"
+        },
+        "type": "Container"
+      }
+    ]
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "PersistentVolumeClaim",
+  "metadata": {
+    "name": "minio-data",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "accessModes": [
+      "ReadWriteOnce"
+    ],
+    "resources": {
+      "requests": {
+        "storage": "100Gi"
+      }
+    },
+    "storageClassName": "local-path-retain"
+  }
+}
+---
+{
+  "apiVersion": "v1",
+  "kind": "PersistentVolumeClaim",
+  "metadata": {
+    "name": "postgres-data",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "accessModes": [
+      "ReadWriteOnce"
+    ],
+    "resources": {
+      "requests": {
+        "storage": "50Gi"
+      }
+    },
+    "storageClassName": "local-path-retain"
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "athena-knowledge",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "athena-knowledge"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "athena-knowledge"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "nuvanta/kosmos-athena:v2.0.0",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/health",
+                "port": 8000
+              },
+              "initialDelaySeconds": 45,
+              "periodSeconds": 10
+            },
+            "name": "athena",
+            "ports": [
+              {
+                "containerPort": 8000
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ready",
+                "port": 8000
+              },
+              "initialDelaySeconds": 5,
+              "periodSeconds": 5
+            },
+            "startupProbe": {
+              "failureThreshold": 30,
+              "httpGet": {
+                "path": "/health",
+                "port": 8000
+              },
+              "periodSeconds": 10
+            }
+          }
+        ],
+        "serviceAccountName": "kosmos-agent"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "chronos",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "chronos"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "chronos"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "nuvanta/kosmos-chronos:v2.0.0",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/health",
+                "port": 8000
+              },
+              "initialDelaySeconds": 30,
+              "periodSeconds": 10
+            },
+            "name": "chronos",
+            "ports": [
+              {
+                "containerPort": 8000
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ready",
+                "port": 8000
+              },
+              "initialDelaySeconds": 5,
+              "periodSeconds": 5
+            }
+          }
+        ],
+        "serviceAccountName": "kosmos-agent"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "hermes",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "hermes"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "hermes"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
+            "image": "nuvanta/kosmos-hermes:v2.0.0",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/health",
+                "port": 8000
+              },
+              "initialDelaySeconds": 30,
+              "periodSeconds": 10
+            },
+            "name": "hermes",
+            "ports": [
+              {
+                "containerPort": 8000
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ready",
+                "port": 8000
+              },
+              "initialDelaySeconds": 5,
+              "periodSeconds": 5
+            }
+          }
+        ],
+        "serviceAccountName": "kosmos-agent"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "traefik",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "traefik"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "traefik"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "args": [
+              "--entrypoints.websecure.address=:443",
+              "--ping=true",
+              "--ping.entrypoint=ping",
+              "--entrypoints.ping.address=:8082",
+              "--providers.kubernetescrd=true",
+              "--certificatesresolvers.letsencrypt.acme.tlschallenge=true",
+              "--certificatesresolvers.letsencrypt.acme.storage=/data/acme.json",
+              "--providers.kubernetescrd.allowcrossnamespace=true"
+            ],
+            "image": "traefik:v2.11",
+            "name": "traefik",
+            "ports": [
+              {
+                "containerPort": 443,
+                "name": "websecure"
+              },
+              {
+                "containerPort": 8082,
+                "name": "ping"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ping",
+                "port": "ping"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "300m",
+                "memory": "512Mi"
+              },
+              "requests": {
+                "cpu": "100m",
+                "memory": "128Mi"
+              }
+            },
+            "volumeMounts": [
+              {
+                "mountPath": "/data",
+                "name": "certificates"
+              }
+            ]
+          }
+        ],
+        "serviceAccountName": "traefik",
+        "volumes": [
+          {
+            "emptyDir": {},
+            "name": "certificates"
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "grafana",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "grafana"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "grafana"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "grafana/grafana:11.6.0",
+            "name": "grafana",
+            "ports": [
+              {
+                "containerPort": 3000,
+                "name": "web"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/api/health",
+                "port": "web"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "150m",
+                "memory": "256Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "128Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "jaeger",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "jaeger"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "jaeger"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "jaegertracing/all-in-one:1.67.0",
+            "name": "jaeger",
+            "ports": [
+              {
+                "containerPort": 16686,
+                "name": "query"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/",
+                "port": "query"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "150m",
+                "memory": "512Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "128Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "langfuse",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "langfuse"
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "langfuse"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "envFrom": [
+              {
+                "secretRef": {
+                  "name": "langfuse-settings"
+                }
+              }
+            ],
+            "image": "langfuse/langfuse:2",
+            "name": "langfuse",
+            "ports": [
+              {
+                "containerPort": 3000,
+                "name": "web"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/api/public/health",
+                "port": "web"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "250m",
+                "memory": "512Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "256Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "loki",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "loki"
+      }
+    },
+    "strategy": {
+      "type": "Recreate"
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "loki"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "grafana/loki:3.4.2",
+            "name": "loki",
+            "ports": [
+              {
+                "containerPort": 3100,
+                "name": "http"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ready",
+                "port": "http"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "250m",
+                "memory": "512Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "128Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "prometheus",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "prometheus"
+      }
+    },
+    "strategy": {
+      "type": "Recreate"
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "prometheus"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "image": "prom/prometheus:v2.53.4",
+            "name": "prometheus",
+            "ports": [
+              {
+                "containerPort": 9090,
+                "name": "web"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/-/ready",
+                "port": "web"
+              },
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "400m",
+                "memory": "1Gi"
+              },
+              "requests": {
+                "cpu": "100m",
+                "memory": "256Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "Deployment",
+  "metadata": {
+    "name": "rollouts-controller",
+    "namespace": "kosmos-rollouts"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "rollouts-controller"
+      }
+    },
+    "strategy": {
+      "type": "Recreate"
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "rollouts-controller"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "env": [
+              {
+                "name": "TRAEFIK_API_GROUP",
+                "value": "traefik.containo.us"
+              }
+            ],
+            "image": "argoproj/argo-rollouts:v1.8.0",
+            "name": "controller",
+            "resources": {
+              "limits": {
+                "memory": "256Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "64Mi"
+              }
+            }
+          }
+        ],
+        "serviceAccountName": "rollouts-controller"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "StatefulSet",
+  "metadata": {
+    "name": "dragonfly",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "dragonfly"
+      }
+    },
+    "serviceName": "dragonfly",
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "dragonfly"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "args": [
+              "dragonfly",
+              "--logtostderr",
+              "--maxmemory=1536mb",
+              "--proactor_threads=2"
+            ],
+            "image": "dragonflydb/dragonfly:v1.25.1",
+            "livenessProbe": {
+              "initialDelaySeconds": 10,
+              "periodSeconds": 10,
+              "tcpSocket": {
+                "port": 6379
+              }
+            },
+            "name": "dragonfly",
+            "ports": [
+              {
+                "containerPort": 6379,
+                "name": "redis"
+              }
+            ],
+            "readinessProbe": {
+              "initialDelaySeconds": 2,
+              "periodSeconds": 5,
+              "tcpSocket": {
+                "port": 6379
+              }
+            },
+            "resources": {
+              "limits": {
+                "cpu": "1",
+                "memory": "2Gi"
+              },
+              "requests": {
+                "cpu": "100m",
+                "memory": "256Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "StatefulSet",
+  "metadata": {
+    "name": "minio",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "minio"
+      }
+    },
+    "serviceName": "minio",
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "minio"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "args": [
+              "server",
+              "/data"
+            ],
+            "env": [
+              {
+                "name": "MINIO_ROOT_USER",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "user",
+                    "name": "minio-credentials"
+                  }
+                }
+              },
+              {
+                "name": "MINIO_ROOT_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "minio-credentials"
+                  }
+                }
+              }
+            ],
+            "image": "minio/minio:RELEASE.2025-04-22T22-12-26Z",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/minio/health/live",
+                "port": "api"
+              },
+              "initialDelaySeconds": 10,
+              "periodSeconds": 10
+            },
+            "name": "minio",
+            "ports": [
+              {
+                "containerPort": 9000,
+                "name": "api"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/minio/health/ready",
+                "port": "api"
+              },
+              "initialDelaySeconds": 2,
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "1",
+                "memory": "2Gi"
+              },
+              "requests": {
+                "cpu": "100m",
+                "memory": "256Mi"
+              }
+            },
+            "volumeMounts": [
+              {
+                "mountPath": "/data",
+                "name": "data"
+              }
+            ]
+          }
+        ],
+        "volumes": [
+          {
+            "name": "data",
+            "persistentVolumeClaim": {
+              "claimName": "minio-data"
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "StatefulSet",
+  "metadata": {
+    "name": "nats",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "nats"
+      }
+    },
+    "serviceName": "nats",
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "nats"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "args": [
+              "--http_port",
+              "8222"
+            ],
+            "image": "nats:2.12",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/healthz",
+                "port": "monitor"
+              },
+              "initialDelaySeconds": 10,
+              "periodSeconds": 10
+            },
+            "name": "nats",
+            "ports": [
+              {
+                "containerPort": 4222,
+                "name": "client"
+              },
+              {
+                "containerPort": 8222,
+                "name": "monitor"
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/healthz",
+                "port": "monitor"
+              },
+              "initialDelaySeconds": 2,
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "500m",
+                "memory": "512Mi"
+              },
+              "requests": {
+                "cpu": "50m",
+                "memory": "64Mi"
+              }
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "apps/v1",
+  "kind": "StatefulSet",
+  "metadata": {
+    "name": "postgres",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "replicas": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "postgres"
+      }
+    },
+    "serviceName": "postgres",
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "postgres"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "env": [
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "postgres-credentials"
+                  }
+                }
+              },
+              {
+                "name": "PGDATA",
+                "value": "/var/lib/postgresql/data/pgdata"
+              }
+            ],
+            "image": "postgres:15",
+            "livenessProbe": {
+              "initialDelaySeconds": 30,
+              "periodSeconds": 10,
+              "tcpSocket": {
+                "port": 5432
+              }
+            },
+            "name": "postgres",
+            "ports": [
+              {
+                "containerPort": 5432,
+                "name": "postgres"
+              }
+            ],
+            "readinessProbe": {
+              "initialDelaySeconds": 5,
+              "periodSeconds": 5,
+              "tcpSocket": {
+                "port": 5432
+              }
+            },
+            "resources": {
+              "limits": {
+                "cpu": "1",
+                "memory": "4Gi"
+              },
+              "requests": {
+                "cpu": "250m",
+                "memory": "512Mi"
+              }
+            },
+            "volumeMounts": [
+              {
+                "mountPath": "/var/lib/postgresql/data",
+                "name": "data"
+              }
+            ]
+          }
+        ],
+        "volumes": [
+          {
+            "name": "data",
+            "persistentVolumeClaim": {
+              "claimName": "postgres-data"
+            }
+          }
+        ]
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "argoproj.io/v1alpha1",
+  "kind": "Rollout",
+  "metadata": {
+    "name": "zeus-orchestrator",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "replicas": 3,
+    "selector": {
+      "matchLabels": {
+        "app": "zeus-orchestrator"
+      }
+    },
+    "strategy": {
+      "canary": {
+        "canaryService": "zeus-canary",
+        "stableService": "zeus-stable",
+        "steps": [
+          {
+            "setWeight": 10
+          },
+          {
+            "pause": {
+              "duration": "5m"
+            }
+          },
+          {
+            "setWeight": 30
+          },
+          {
+            "pause": {
+              "duration": "5m"
+            }
+          },
+          {
+            "setWeight": 50
+          },
+          {
+            "pause": {
+              "duration": "10m"
+            }
+          },
+          {
+            "setWeight": 100
+          }
+        ],
+        "trafficRouting": {
+          "traefik": {
+            "weightedTraefikServiceName": "zeus-weighted"
+          }
+        }
+      }
+    },
+    "template": {
+      "metadata": {
+        "labels": {
+          "app": "zeus-orchestrator"
+        }
+      },
+      "spec": {
+        "containers": [
+          {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
+            "image": "nuvanta/kosmos-zeus:v2.0.0",
+            "livenessProbe": {
+              "httpGet": {
+                "path": "/health",
+                "port": 8000
+              },
+              "initialDelaySeconds": 30,
+              "periodSeconds": 10
+            },
+            "name": "zeus",
+            "ports": [
+              {
+                "containerPort": 8000
+              }
+            ],
+            "readinessProbe": {
+              "httpGet": {
+                "path": "/ready",
+                "port": 8000
+              },
+              "initialDelaySeconds": 5,
+              "periodSeconds": 5
+            },
+            "resources": {
+              "limits": {
+                "cpu": "1",
+                "memory": "2Gi"
+              },
+              "requests": {
+                "cpu": "200m",
+                "memory": "512Mi"
+              }
+            }
+          }
+        ],
+        "serviceAccountName": "kosmos-agent"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "autoscaling/v2",
+  "kind": "HorizontalPodAutoscaler",
+  "metadata": {
+    "name": "zeus-hpa",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "behavior": {
+      "scaleDown": {
+        "policies": [
+          {
+            "periodSeconds": 60,
+            "type": "Percent",
+            "value": 10
+          }
+        ],
+        "stabilizationWindowSeconds": 300
+      },
+      "scaleUp": {
+        "policies": [
+          {
+            "periodSeconds": 15,
+            "type": "Percent",
+            "value": 100
+          }
+        ],
+        "stabilizationWindowSeconds": 0
+      }
+    },
+    "maxReplicas": 10,
+    "metrics": [
+      {
+        "resource": {
+          "name": "cpu",
+          "target": {
+            "averageUtilization": 70,
+            "type": "Utilization"
+          }
+        },
+        "type": "Resource"
+      },
+      {
+        "resource": {
+          "name": "memory",
+          "target": {
+            "averageUtilization": 80,
+            "type": "Utilization"
+          }
+        },
+        "type": "Resource"
+      }
+    ],
+    "minReplicas": 2,
+    "scaleTargetRef": {
+      "apiVersion": "argoproj.io/v1alpha1",
+      "kind": "Rollout",
+      "name": "zeus-orchestrator"
+    }
+  }
+}
+---
+{
+  "apiVersion": "monitoring.coreos.com/v1",
+  "kind": "PrometheusRule",
+  "metadata": {
+    "name": "kosmos-key-metrics",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "groups": [
+      {
+        "name": "kosmos",
+        "rules": [
+          {
+            "alert": "KosmosPodFailed",
+            "expr": "kube_pod_status_phase{phase=\"Failed\"} > 0",
+            "for": "5m",
+            "labels": {
+              "severity": "critical"
+            }
+          },
+          {
+            "alert": "KosmosReplicasUnavailable",
+            "expr": "kube_deployment_status_replicas_unavailable > 0",
+            "for": "10m",
+            "labels": {
+              "severity": "warning"
+            }
+          },
+          {
+            "alert": "KosmosNodeMemoryLow",
+            "expr": "node_memory_MemAvailable_bytes < 1 * 1024 ^ 3",
+            "for": "0s",
+            "labels": {
+              "severity": "critical"
+            }
+          },
+          {
+            "alert": "KosmosNodeDiskLow",
+            "expr": "node_filesystem_avail_bytes < 10 * 1024 ^ 3",
+            "for": "0s",
+            "labels": {
+              "severity": "warning"
+            }
+          },
+          {
+            "alert": "KosmosContainerRestarts",
+            "expr": "increase(kube_pod_container_status_restarts_total[1h]) > 5",
+            "for": "0s",
+            "labels": {
+              "severity": "warning"
+            }
+          }
+        ]
+      }
+    ]
+  }
+}
+---
+{
+  "apiVersion": "monitoring.coreos.com/v1",
+  "kind": "ServiceMonitor",
+  "metadata": {
+    "name": "kosmos-agents",
+    "namespace": "kosmos-observability"
+  },
+  "spec": {
+    "endpoints": [
+      {
+        "interval": "30s",
+        "path": "/metrics",
+        "port": "metrics"
+      }
+    ],
+    "namespaceSelector": {
+      "matchNames": [
+        "kosmos-core"
+      ]
+    },
+    "selector": {
+      "matchLabels": {
+        "app.kubernetes.io/part-of": "kosmos"
+      }
+    }
+  }
+}
+---
+{
+  "apiVersion": "networking.k8s.io/v1",
+  "kind": "NetworkPolicy",
+  "metadata": {
+    "name": "allow-prometheus-scrape",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ingress": [
+      {
+        "from": [
+          {
+            "namespaceSelector": {
+              "matchLabels": {
+                "kubernetes.io/metadata.name": "kosmos-observability"
+              }
+            },
+            "podSelector": {
+              "matchLabels": {
+                "app": "prometheus"
+              }
+            }
+          }
+        ],
+        "ports": [
+          {
+            "port": 8000,
+            "protocol": "TCP"
+          }
+        ]
+      }
+    ],
+    "podSelector": {},
+    "policyTypes": [
+      "Ingress"
+    ]
+  }
+}
+---
+{
+  "apiVersion": "networking.k8s.io/v1",
+  "kind": "NetworkPolicy",
+  "metadata": {
+    "name": "allow-traefik",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "ingress": [
+      {
+        "from": [
+          {
+            "namespaceSelector": {
+              "matchLabels": {
+                "kubernetes.io/metadata.name": "kosmos-ingress"
+              }
+            },
+            "podSelector": {
+              "matchLabels": {
+                "app": "traefik"
+              }
+            }
+          }
+        ],
+        "ports": [
+          {
+            "port": 8000,
+            "protocol": "TCP"
+          }
+        ]
+      }
+    ],
+    "podSelector": {
+      "matchLabels": {
+        "app": "zeus-orchestrator"
+      }
+    },
+    "policyTypes": [
+      "Ingress"
+    ]
+  }
+}
+---
+{
+  "apiVersion": "networking.k8s.io/v1",
+  "kind": "NetworkPolicy",
+  "metadata": {
+    "name": "db-isolation",
+    "namespace": "kosmos-db"
+  },
+  "spec": {
+    "egress": [
+      {
+        "ports": [
+          {
+            "port": 53,
+            "protocol": "UDP"
+          }
+        ],
+        "to": [
+          {
+            "namespaceSelector": {
+              "matchLabels": {
+                "kubernetes.io/metadata.name": "kube-system"
+              }
+            }
+          }
+        ]
+      }
+    ],
+    "ingress": [
+      {
+        "from": [
+          {
+            "namespaceSelector": {
+              "matchLabels": {
+                "app.kubernetes.io/part-of": "kosmos"
+              }
+            }
+          },
+          {
+            "podSelector": {
+              "matchLabels": {
+                "db-access": "true"
+              }
+            }
+          }
+        ]
+      }
+    ],
+    "podSelector": {},
+    "policyTypes": [
+      "Ingress",
+      "Egress"
+    ]
+  }
+}
+---
+{
+  "apiVersion": "traefik.containo.us/v1alpha1",
+  "kind": "IngressRoute",
+  "metadata": {
+    "name": "kosmos-api",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "entryPoints": [
+      "websecure"
+    ],
+    "routes": [
+      {
+        "kind": "Rule",
+        "match": "Host(`api.kosmos.nuvanta-holding.com`)",
+        "middlewares": [
+          {
+            "name": "rate-limit"
+          },
+          {
+            "name": "cors-headers"
+          }
+        ],
+        "services": [
+          {
+            "kind": "TraefikService",
+            "name": "zeus-weighted",
+            "namespace": "kosmos-core"
+          }
+        ]
+      }
+    ],
+    "tls": {
+      "certResolver": "letsencrypt"
+    }
+  }
+}
+---
+{
+  "apiVersion": "traefik.containo.us/v1alpha1",
+  "kind": "Middleware",
+  "metadata": {
+    "name": "cors-headers",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "headers": {
+      "accessControlAllowMethods": [
+        "GET",
+        "POST",
+        "PUT",
+        "DELETE",
+        "OPTIONS"
+      ],
+      "accessControlAllowOriginList": [
+        "https://kosmos.nuvanta-holding.com"
+      ],
+      "accessControlMaxAge": 100,
+      "addVaryHeader": true
+    }
+  }
+}
+---
+{
+  "apiVersion": "traefik.containo.us/v1alpha1",
+  "kind": "Middleware",
+  "metadata": {
+    "name": "rate-limit",
+    "namespace": "kosmos-ingress"
+  },
+  "spec": {
+    "rateLimit": {
+      "average": 100,
+      "burst": 200
+    }
+  }
+}
+---
+{
+  "apiVersion": "traefik.containo.us/v1alpha1",
+  "kind": "TraefikService",
+  "metadata": {
+    "name": "zeus-weighted",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "weighted": {
+      "services": [
+        {
+          "name": "zeus-stable",
+          "port": 8000
+        },
+        {
+          "name": "zeus-canary",
+          "port": 8000
+        }
+      ]
+    }
+  }
+}
