@@ -74,7 +74,7 @@ promises:
     says: The API takes in workflows, and workers execute them
     reference: gorax.md, Architecture Overview
     enforcedBy: gorax/worker
-    overlays: [production]
+    overlays: [development, staging, production]
   - id: liveness
     says: API and workers answer /health/live as long as they run
     reference: gorax.md, Monitoring and Observability, Health Checks
@@ -449,6 +449,26 @@ connections:
 # The guide has no paths of the API: these are the stand-in's.
 pipelines:
   - name: workflows
+    workload: dev-gorax-api
+    workers: [dev-gorax-worker]
+    submitUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/jobs
+    statusUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/jobs/{id}
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    promise: workflows
+    overlays: [development]
+  - name: workflows
+    workload: staging-gorax-api
+    workers: [staging-gorax-worker]
+    submitUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/jobs
+    statusUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/jobs/{id}
+    finalStates: [succeeded]
+    doneState: succeeded
+    doneWithin: 30s
+    promise: workflows
+    overlays: [staging]
+  - name: workflows
     workload: prod-gorax-api
     workers: [prod-gorax-worker]
     submitUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/jobs
@@ -473,10 +493,18 @@ objects:
     has: {spec: {tls: [{hosts: [api.gorax.io, webhooks.gorax.io], secretName: prod-gorax-tls}]}}
     promise: ingress
     overlays: [production]
+  # The guide's Job names the Secret without the prefix that it has in Quick Start (finding 1).
   - kind: Job
     name: gorax-migration
     namespace: gorax-prod
-    has: {spec: {template: {spec: {containers: [{command: [/app/migrate]}]}}}}
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - command: [/app/migrate]
+                env:
+                  - {name: DATABASE_URL, valueFrom: {secretKeyRef: {name: prod-gorax-secrets, key: database-url}}}
     promise: migrations
     overlays: [production]
   - kind: Deployment
@@ -792,6 +820,20 @@ procedures:
   - says: Rollback if needed
     commands: [kubectl rollout undo deployment/prod-gorax-api -n gorax-prod]
     expect: {rolled-back: [prod-gorax-api]}
+    within: 2m
+    promise: updates
+    overlays: [production]
+  - says: Increase resources if needed
+    commands:
+      - kubectl set resources deployment prod-gorax-worker -n gorax-prod --limits=cpu=2000m,memory=2Gi --requests=cpu=1000m,memory=1Gi
+    expect: {rolled-out: [prod-gorax-worker]}
+    within: 2m
+    promise: troubleshooting.memory
+    overlays: [production]
+  # The guide prints this command for the API only. Here it restores the job workers' resources, since healing restores only images.
+  - says: Rollback if needed, for the worker
+    commands: [kubectl rollout undo deployment/prod-gorax-worker -n gorax-prod]
+    expect: {rolled-back: [prod-gorax-worker]}
     within: 2m
     promise: updates
     overlays: [production]
