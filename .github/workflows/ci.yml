@@ -32,6 +32,17 @@ jobs:
       - if: always()
         # The cache is saved by an ordinary user.
         run: sudo chown -R "$USER" target "$HOME/.cargo"
+  # Needs builds of its own, so it runs beside .ci/run.
+  docs-and-features:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo clippy --workspace --all-targets --all-features -- -D warnings
+      # Links to private modules are allowed: the documentation is for contributors.
+      - run: cargo doc --workspace --lib --no-deps --all-features --document-private-items
+        env:
+          RUSTDOCFLAGS: -D warnings -A rustdoc::private_intra_doc_links
   # Known vulnerabilities are published without a change here, so this is not a part of .ci/run.
   advisories:
     runs-on: ubuntu-24.04

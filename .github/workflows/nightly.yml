@@ -41,6 +41,7 @@ jobs:
           - {system: gorax, overlay: staging}
           - {system: guestbook, overlay: production}
           - {system: kosmos, overlay: canary}
+          - {system: kosmos, overlay: canary-standin}
           - {system: kosmos, overlay: production}
           - {system: kosmos, overlay: staging}
           - {system: kosmos-control-plane, overlay: etcd}
@@ -63,8 +64,8 @@ jobs:
           name: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
           path: gauntlet-reports
           if-no-files-found: warn
-  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets, and
-  # scenarios with faults as an ordinary user.
+  # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets,
+  # scenarios with faults as an ordinary user, and the slow tests of the other crates.
   slow-tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -77,7 +78,11 @@ jobs:
       - if: always()
         run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
-          cargo test -p gauntlet --test live -- --include-ignored --test-threads=1
+          cargo test --no-fail-fast -p gauntlet --test live --test kind --test cleanup -- --include-ignored --test-threads=1
+      - if: always()
+        run: >-
+          sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
+          cargo test --no-fail-fast --workspace --exclude gauntlet --exclude scenarios --all-features --tests -- --include-ignored
   # Checks that each mutant breaks the intended promise, which its test does not verify.
   audit:
     runs-on: ubuntu-24.04

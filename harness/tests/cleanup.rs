@@ -15,8 +15,11 @@ const MOMENTS: [&str; 5] = [
     "create the prerequisites",
     "apply the overlay",
     "wait for the steady state",
-    "[redis.failover] took effect",
+    "[drain.nodes] took effect",
 ];
+
+/// A run of a small system, which starts quickly.
+const SMALL_RUN: [&str; 4] = ["run", "guestbook", "--only", "drain.nodes"];
 
 /// Time within which a server exits by itself if its launcher died before the cluster was recorded.
 const SELF_END: std::time::Duration = std::time::Duration::from_secs(10);
@@ -30,7 +33,7 @@ const REPORTED_WITHIN_MS: u64 = 5_000;
 
 /// Starts a run and waits until it announces `moment`. Returns the run's id and process.
 fn run_until(place: &Place, moment: &str) -> (String, Child) {
-    support::run_until(place.command(&["run", "--only", "redis.failover"]), moment)
+    support::run_until(place.command(&SMALL_RUN), moment)
 }
 
 fn signal(child: &Child, signal: nix::sys::signal::Signal) {
@@ -106,22 +109,31 @@ fn an_interrupted_run_cleans_up_and_reports() {
     assert_eq!(host::network(), network, "the machine's own network changed");
 }
 
-fn after_a_kill_clean_removes_everything() {
+/// Kills a run at a moment, and asserts that `gauntlet clean` removes all of it.
+fn kill_and_clean(arguments: &[&str], moment: &str) {
     live_test::require_root();
-    let network = host::network();
-    for moment in MOMENTS {
-        let place = Place::new();
-        let (run, mut child) = run_until(&place, moment);
-        signal(&child, nix::sys::signal::Signal::SIGKILL);
-        child.wait().expect("the run ends");
-        let cleaned = place.gauntlet(&["clean"]);
-        assert_eq!(cleaned.code, 0, "at `{moment}`: {}{}", cleaned.stdout, cleaned.stderr);
-        let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
-        assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
-        let again = place.gauntlet(&["clean"]);
-        assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"), "at `{moment}`");
-    }
+    let (network, place) = (host::network(), Place::new());
+    let (run, mut child) = support::run_until(place.command(arguments), moment);
+    signal(&child, nix::sys::signal::Signal::SIGKILL);
+    child.wait().expect("the run ends");
+    let cleaned = place.gauntlet(&["clean"]);
+    assert_eq!(cleaned.code, 0, "at `{moment}`: {}{}", cleaned.stdout, cleaned.stderr);
+    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
+    assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    let again = place.gauntlet(&["clean"]);
+    assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"), "at `{moment}`");
     assert_eq!(host::network(), network, "the machine's own network changed");
+}
+
+fn after_a_kill_clean_removes_everything() {
+    for moment in MOMENTS {
+        kill_and_clean(&SMALL_RUN, moment);
+    }
+}
+
+fn after_a_kill_clean_removes_a_paused_container() {
+    live_test::only_when_asked();
+    kill_and_clean(&["run", "cordum", "--only", "redis.failover"], "[redis.failover] took effect");
 }
 
 fn two_runs_at_once_do_not_disturb_each_other() {
@@ -140,8 +152,9 @@ fn two_runs_at_once_do_not_disturb_each_other() {
 
 live_test::main![
     an_interrupted_run_cleans_up_and_reports,
+    after_a_kill_clean_removes_everything,
+    after_a_kill_clean_removes_a_paused_container,
     a_run_whose_server_dies_says_so_at_once_and_ends,
     a_run_whose_supervisor_dies_says_so_at_once_and_ends,
-    after_a_kill_clean_removes_everything,
     two_runs_at_once_do_not_disturb_each_other,
 ];

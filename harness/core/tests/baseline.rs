@@ -88,6 +88,7 @@ fn share_of(experiments: u64, noise: Noise, is_so: impl Fn(&mut StdRng) -> bool)
 }
 
 #[test]
+#[ignore = "slow, runs nightly"]
 fn twenty_healthy_repeats_raise_no_more_false_alarms_than_the_level_allows() {
     for noise in ALL {
         // Fewer experiments: comparing twenty runs with twenty is slow.
@@ -122,6 +123,7 @@ fn a_doubled_failover_time_is_found_within_five_repeats() {
 }
 
 #[test]
+#[ignore = "slow, runs nightly"]
 fn regression_is_mostly_found_among_twice_as_many_metrics() {
     for noise in ALL {
         let found = share_of(50, noise, |rng| {

@@ -107,7 +107,7 @@ pub fn ignore(reason: impl Into<String>) -> ! {
 /// Nothing is missing, so [`REQUIRE_ALL`] does not make it a failure.
 pub fn only_when_asked() {
     if !std::env::args().any(|argument| argument == "--include-ignored" || argument == "--ignored") {
-        resume_unwind(Box::new(Missing("takes minutes: add --include-ignored".to_owned())));
+        resume_unwind(Box::new(Missing("slow, runs nightly: add --include-ignored".to_owned())));
     }
 }
 

@@ -2,6 +2,7 @@
 //! temporary folders, and end with the test, also with one that panics.
 
 pub mod agent;
+#[cfg(feature = "containers")]
 pub mod contained;
 pub mod etcd;
 pub mod nats;

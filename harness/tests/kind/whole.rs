@@ -42,6 +42,7 @@ pub fn a_whole_run_creates_loads_and_deletes() {
 }
 
 pub fn a_retained_cluster_is_listed_and_deleted_by_name() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);
@@ -66,6 +67,7 @@ pub fn a_retained_cluster_is_listed_and_deleted_by_name() {
 }
 
 pub fn two_clusters_run_in_parallel_and_both_are_deleted() {
+    live_test::only_when_asked();
     let (one, two) = (Elsewhere::start(), Elsewhere::start());
     let machine = Machine::new(&one.kubeconfig);
     // Neither `kind create` returns until both clusters exist.
@@ -90,6 +92,7 @@ pub fn two_clusters_run_in_parallel_and_both_are_deleted() {
 }
 
 pub fn three_control_planes_are_requested_and_awaited() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let arguments = ["--kind-config", "three-control-planes", "--kubernetes", "1.34", "--nodes", "3"];

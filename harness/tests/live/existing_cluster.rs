@@ -47,7 +47,8 @@ pub fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
 pub fn orphans_of_a_killed_run_are_found_by_label() {
     let cluster = Elsewhere::start();
     let namespaces = cluster.names("namespaces");
-    let (_, mut child) = support::run_until(cluster.gauntlet("run", &["--yes"]), "wait for the steady state");
+    let (_, mut child) =
+        support::run_until(cluster.gauntlet("run", &["guestbook", "--yes"]), "wait for the steady state");
     child.kill().expect("the run can be killed");
     child.wait().expect("the run ends");
 
@@ -55,7 +56,7 @@ pub fn orphans_of_a_killed_run_are_found_by_label() {
     assert_eq!(refused.code, 2, "not confirmed: {}{}", refused.stdout, refused.stderr);
     let cleaned = cluster.run("clean", &["--yes"]);
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    assert!(cleaned.stdout.contains("removed namespace cordum"), "{}", cleaned.stdout);
+    assert!(cleaned.stdout.contains("removed namespace guestbook"), "{}", cleaned.stdout);
     assert_eq!(cluster.names("namespaces"), namespaces);
     let again = cluster.run("clean", &[]);
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
@@ -110,6 +111,7 @@ fn gaps(output: &str) -> Vec<&str> {
 }
 
 pub fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let restricted_user = cluster.restricted_user("restricted");
     let chosen = ["nexus", "--yes", "--allow-node-faults", "--only", "network.matrix,drain.quorum"];

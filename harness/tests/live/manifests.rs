@@ -68,6 +68,7 @@ spec:
 ";
 
 pub fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
+    live_test::only_when_asked();
     live_test::require_root();
     let ended = ended(&Place::new(), &format!("{}{MUTE}", shop("settings")), "release.restart");
     assert_says(&ended, 1, &["mute", "held: hardly any request to web fails during the rolling restart"]);
@@ -101,6 +102,7 @@ spec:
 ";
 
 pub fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     std::fs::write(place.path("shop.yaml"), TOO_EARLY).expect("the manifests can be written");
@@ -115,9 +117,8 @@ pub fn a_dangling_reference_fails_the_deployment() {
 }
 
 pub fn manifests_are_taken_from_standard_input() {
-    live_test::require_root();
     let place = Place::new();
-    let mut command = place.command(&["run", "-", "--nodes", "2", "--only", "deployment.ready"]);
+    let mut command = place.command(&["run", "-", "--only", "deployment.manifests"]);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("the program starts");
     let mut input = child.stdin.take().expect("standard input is piped");
@@ -139,9 +140,8 @@ pub fn a_chart_is_rendered_with_the_values_that_are_given() {
     write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
     write("chart/values.yaml", "settings: elsewhere\n");
     write("live.yaml", "settings: settings\n");
-    let only = ["--nodes", "2", "--only", "deployment.ready"];
-    let ended = place.gauntlet(&[&["run", "chart", "--values", "live.yaml"], &only[..]].concat());
-    assert_says(&ended, 0, &["1 passed (manifests only)"]);
+    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--smoke"]);
+    assert_says(&ended, 0, &["2 passed (manifests only)"]);
     let ended = place.gauntlet(&["lint", "chart"]);
     assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
 }
@@ -200,6 +200,7 @@ pub fn an_upgrade_is_judged_against_the_previous_release() {
 }
 
 pub fn an_upgrade_recreates_chart_hooks() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     for (chart, tag) in [("old", "web:1"), ("new", "web:2")] {
@@ -237,7 +238,7 @@ pub fn warnings_of_the_api_are_reported_with_their_objects() {
     live_test::require_root();
     let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
     let says = ["API warning: this cluster ignores internalTrafficPolicy", "(Service shop/web)"];
-    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 0, &says);
+    assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
 }
 
 pub fn a_misspelt_official_image_gets_no_stand_in() {
@@ -273,6 +274,7 @@ pub fn pods_write_to_this_machine_only_where_that_is_allowed() {
 }
 
 pub fn images_of_tools_have_what_scripts_use() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";

@@ -10,7 +10,7 @@ fn ready(overlay: &str) -> Ended {
     live_test::require_program("curl");
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/outside");
     let system = system.to_str().expect("the path is UTF-8");
-    Place::new().gauntlet(&["run", system, "--overlay", overlay, "--only", "deployment.ready"])
+    Place::new().gauntlet(&["run", system, "--overlay", overlay, "--smoke"])
 }
 
 pub fn clients_are_answered_over_every_protocol() {
@@ -27,6 +27,7 @@ pub fn another_certificate_than_that_of_the_ingress_is_found() {
 }
 
 pub fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
+    live_test::only_when_asked();
     let ended = ready("refused-route");
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("HTTPRoute outside/cart is not accepted"), "{}", ended.stdout);

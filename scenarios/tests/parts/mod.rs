@@ -3,9 +3,11 @@
 //! Every system has a short part, which `cargo test` runs: all of them together take about five minutes on two processors. The other
 //! parts run every night, so that each scenario is in a part. Parts begin in the order of this table, the longest first.
 
-/// One run of several scenarios on the default overlay of a system.
+/// One run of several scenarios on one overlay of a system.
 pub struct Part {
     pub system: &'static str,
+    /// `None` for the default overlay.
+    pub overlay: Option<&'static str>,
     /// Unique among the parts of that system.
     pub name: &'static str,
     /// In a short part, the smoke tests come with these.
@@ -26,42 +28,21 @@ impl Part {
 }
 
 const fn part(system: &'static str, name: &'static str, scenarios: &'static [&'static str]) -> Part {
-    Part { system, name, scenarios }
+    Part { system, overlay: None, name, scenarios }
 }
 
 pub const ALL: &[Part] = &[
-    part(
-        "cordum",
-        SHORT,
-        &[
-            "security.pods",
-            "security.access",
-            "security.tls",
-            "network.matrix",
-            "redis.failover",
-            "nats.peer-loss",
-            "backup.redis",
-        ],
-    ),
-    part(
-        "gorax",
-        SHORT,
-        &[
-            "ingress.routes",
-            "monitoring.scrape",
-            "postgres.connections",
-            "postgres.restart",
-            "worker.loss",
-            "backup.postgres",
-            "pod.kill",
-        ],
-    ),
-    part("ledger", SHORT, &["postgres.failover"]),
-    part("guestbook", SHORT, &["release.restart", "drain.nodes"]),
+    part("cordum", SHORT, &["security.pods", "security.access", "security.tls", "redis.failover"]),
+    part("gorax", SHORT, &["ingress.routes", "postgres.restart", "backup.postgres"]),
+    part("guestbook", SHORT, &["drain.nodes"]),
+    part("volundr", SHORT, &["security.tokens", "sse.streams"]),
+    part("nexus", SHORT, &["network.matrix"]),
+    part("ledger", SHORT, &[]),
     part("kosmos", SHORT, &[]),
-    part("volundr", SHORT, &["security.tokens", "volumes.promises", "sse.streams"]),
     part("kosmos-control-plane", SHORT, &[]),
-    part("nexus", SHORT, &[]),
+    part("cordum", "network", &["network.matrix", "nats.peer-loss", "backup.redis"]),
+    part("gorax", "pods", &["monitoring.scrape", "postgres.connections", "worker.loss", "release.restart", "pod.kill"]),
+    part("volundr", "volumes", &["volumes.promises"]),
     part("cordum", "stores", &["drain.quorum", "nats.quorum-loss", "nats.partition", "backup.nats", "backup.faulty"]),
     part(
         "gorax",
@@ -76,5 +57,6 @@ pub const ALL: &[Part] = &[
     ),
     part("cordum", "migration", &["release.migrate"]),
     part("kosmos-control-plane", "etcd", &["etcd.member-loss", "backup.etcd"]),
-    part("ledger", "nodes", &["postgres.node-failover"]),
+    part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
+    Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
 ];

@@ -43,6 +43,7 @@ fn after_a_loss(worker: &[(&str, &str)]) -> Report {
 }
 
 pub fn jobs_of_a_killed_worker_are_done_by_others() {
+    live_test::only_when_asked();
     let report = after_a_loss(&[("JOB_VISIBILITY_MS", "11000")]);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }

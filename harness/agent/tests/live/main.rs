@@ -1,7 +1,6 @@
 //! Tests the agent binary against real servers and processes. All tests share one binary, since linking takes longer
 //! than most of them.
 
-mod contained;
 mod etcd;
 mod jobs;
 mod migrations;
@@ -18,14 +17,6 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_gauntlet-agent");
 const AGENT: Agent = Agent(PROGRAM);
 
 live_test::main_of_waiting_tests![
-    contained::redis_that_is_stopped_and_started_loses_nothing,
-    contained::redis_that_pauses_leaves_requests_unanswered_and_loses_nothing,
-    contained::redis_that_is_killed_keeps_what_it_wrote_to_disk,
-    contained::data_loss_of_a_killed_in_memory_redis_is_detected,
-    contained::nats_that_is_stopped_and_started_loses_nothing,
-    contained::nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing,
-    contained::nats_that_is_killed_keeps_what_it_acknowledged,
-    contained::data_loss_of_nats_restarted_without_its_stream_is_detected,
     etcd::without_a_quorum_nothing_is_acknowledged_and_everything_is_kept,
     etcd::known_keys_have_their_revisions_again_once_restored,
     jobs::jobs_of_a_killed_worker_are_done_by_others,

@@ -9,6 +9,7 @@ use test_servers::nats::Nats;
 use test_servers::require;
 
 pub fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
+    live_test::only_when_asked();
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
     let workload = AGENT.workload("nats", &servers.env(), json!({}));
@@ -27,6 +28,7 @@ pub fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
 }
 
 pub fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
+    live_test::only_when_asked();
     require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
     let workload = AGENT.workload("nats", &servers.env(), json!({"nats": {"consumer": "taker"}}));

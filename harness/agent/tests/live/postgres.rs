@@ -14,6 +14,7 @@ use test_servers::require;
 const NEEDS: Needs = Needs { plain: 100, waited: 0 };
 
 pub fn killed_database_keeps_committed_writes() {
+    live_test::only_when_asked();
     require(&["pg_ctlcluster"]);
     let mut server = Server::start();
     let workload = AGENT.workload("postgres", &server.env(), json!({}));

@@ -13,6 +13,7 @@ use test_servers::{await_that, require};
 const NEEDS: Needs = Needs { plain: 100, waited: 100 };
 
 pub fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
+    live_test::only_when_asked();
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, true);
     let workload = AGENT.workload("redis", &cluster.env(), json!({}));
@@ -38,6 +39,7 @@ pub fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
 }
 
 pub fn thawed_primary_loses_no_confirmed_write() {
+    live_test::only_when_asked();
     require(&["redis-server", "redis-cli"]);
     let cluster = Cluster::start(3, 1, true);
     let workload = AGENT.workload("redis", &cluster.env(), json!({}));

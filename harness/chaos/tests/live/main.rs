@@ -11,7 +11,7 @@ mod traffic;
 
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::outage::Outage;
-use libtest_mimic::Trial;
+use libtest_mimic::{Failed, Trial};
 use support::{Outcome, on_a_cluster};
 
 fn main() -> std::process::ExitCode {
@@ -21,14 +21,14 @@ fn main() -> std::process::ExitCode {
         return gauntlet_agent::dispatch(arguments);
     }
     let arguments = live_test::waiting_arguments();
-    // The proof of each node outage waits for 20 s, so tests with two outages come first. The first word names the
+    // The proof of each node outage waits for 20 s, so tests with two outages run nightly. The first word names the
     // cluster.
     let trials = vec![
-        trial("docker_stops_and_freezes_nodes_with_proof", async |it| kind::takes_and_gives_back(&it).await),
-        trial("nodes_tolerate_repeated_docker_operations", async |it| kind::finds_nodes_changed(&it).await),
-        trial("shaping_finds_the_device_that_a_node_has_now", async |it| kind::finds_devices_changed(&it).await),
-        trial("failed_docker_calls_are_healed_or_journalled", async |it| kind::refuses(&it).await),
-        trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process", async |it| {
+        slow_trial("docker_stops_and_freezes_nodes_with_proof", async |it| kind::takes_and_gives_back(&it).await),
+        slow_trial("nodes_tolerate_repeated_docker_operations", async |it| kind::finds_nodes_changed(&it).await),
+        slow_trial("shaping_finds_the_device_that_a_node_has_now", async |it| kind::finds_devices_changed(&it).await),
+        slow_trial("failed_docker_calls_are_healed_or_journalled", async |it| kind::refuses(&it).await),
+        slow_trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process", async |it| {
             outage::of_a_frozen_node(&it).await
         }),
         trial("networks_of_docker_are_disconnected_and_shaped_with_proof", async |it| {
@@ -48,8 +48,17 @@ fn main() -> std::process::ExitCode {
 }
 
 fn trial(name: &'static str, test: impl AsyncFnOnce(FaultContext) -> Outcome + Send + 'static) -> Trial {
+    live_test::trial(name, move || run(name, test))
+}
+
+fn slow_trial(name: &'static str, test: impl AsyncFnOnce(FaultContext) -> Outcome + Send + 'static) -> Trial {
     live_test::trial(name, move || {
-        live_test::require_root();
-        tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(on_a_cluster(name, test))
+        live_test::only_when_asked();
+        run(name, test)
     })
+}
+
+fn run(name: &'static str, test: impl AsyncFnOnce(FaultContext) -> Outcome) -> Result<(), Failed> {
+    live_test::require_root();
+    tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(on_a_cluster(name, test))
 }

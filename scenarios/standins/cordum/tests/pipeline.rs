@@ -59,6 +59,7 @@ impl Cordum {
 }
 
 fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
+    live_test::only_when_asked();
     require(&["redis-server", "redis-cli", "nats-server"]);
     let mut redis = Cluster::start(3, 1, true);
     let mut nats = Nats::cluster(3);
@@ -83,6 +84,7 @@ fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
 }
 
 fn frozen_redis_primary_delays_jobs_and_loses_none() {
+    live_test::only_when_asked();
     require(&["redis-server", "redis-cli", "nats-server"]);
     let (redis, nats) = (Cluster::start(3, 1, true), Nats::single());
     let cordum = Cordum::start([redis.env(), nats.env()].concat());

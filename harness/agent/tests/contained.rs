@@ -3,14 +3,15 @@
 
 use std::time::Duration;
 
-use crate::AGENT;
 use gauntlet_core::checkers::writes::Needs;
 use gauntlet_core::checkers::{Anomaly, Conclusion, nats, writes};
 use gauntlet_core::history::History;
 use serde_json::json;
-use test_servers::agent::Workload;
+use test_servers::agent::{Agent, Workload};
 use test_servers::await_that;
 use test_servers::contained::{Data, Server, require_all};
+
+const AGENT: Agent = Agent(env!("CARGO_BIN_EXE_gauntlet-agent"));
 
 /// How many operations of each client are enough to judge.
 const ENOUGH: u64 = 100;
@@ -58,7 +59,7 @@ fn assert_nats_kept(history: &History) {
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
 }
 
-pub fn redis_that_is_stopped_and_started_loses_nothing() {
+fn redis_that_is_stopped_and_started_loses_nothing() {
     require_all();
     let server = Server::redis(Data::OnDisk);
     let workload = redis_client(&server);
@@ -68,7 +69,7 @@ pub fn redis_that_is_stopped_and_started_loses_nothing() {
     assert_redis_kept(&go_on(&workload));
 }
 
-pub fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
+fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
     require_all();
     let server = Server::redis(Data::InMemory);
     let workload = redis_client(&server);
@@ -80,7 +81,7 @@ pub fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
     assert!(writes::check(&history, NEEDS).unknown > 0, "a paused server does not respond");
 }
 
-pub fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
+fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
     require_all();
     let server = Server::redis(Data::OnDisk);
     let workload = redis_client(&server);
@@ -90,7 +91,7 @@ pub fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
     assert_redis_kept(&go_on(&workload));
 }
 
-pub fn data_loss_of_a_killed_in_memory_redis_is_detected() {
+fn data_loss_of_a_killed_in_memory_redis_is_detected() {
     require_all();
     let server = Server::redis(Data::InMemory);
     let workload = redis_client(&server);
@@ -103,7 +104,7 @@ pub fn data_loss_of_a_killed_in_memory_redis_is_detected() {
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { .. })), "{found:?}");
 }
 
-pub fn nats_that_is_stopped_and_started_loses_nothing() {
+fn nats_that_is_stopped_and_started_loses_nothing() {
     require_all();
     let server = Server::nats();
     let workload = nats_client(&server);
@@ -113,7 +114,7 @@ pub fn nats_that_is_stopped_and_started_loses_nothing() {
     assert_nats_kept(&go_on(&workload));
 }
 
-pub fn nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing() {
+fn nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing() {
     require_all();
     let server = Server::nats();
     let workload = nats_client(&server);
@@ -123,7 +124,7 @@ pub fn nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing() {
     assert_nats_kept(&go_on(&workload));
 }
 
-pub fn nats_that_is_killed_keeps_what_it_acknowledged() {
+fn nats_that_is_killed_keeps_what_it_acknowledged() {
     require_all();
     let server = Server::nats();
     let workload = nats_client(&server);
@@ -133,7 +134,7 @@ pub fn nats_that_is_killed_keeps_what_it_acknowledged() {
     assert_nats_kept(&go_on(&workload));
 }
 
-pub fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
+fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
     require_all();
     let mut server = Server::nats();
     let workload = nats_client(&server);
@@ -147,3 +148,14 @@ pub fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
     let Conclusion::Found(found) = report.conclude() else { panic!("no anomaly in {report:?}") };
     assert!(found.iter().any(|anomaly| matches!(anomaly, Anomaly::Lost { .. })), "{found:?}");
 }
+
+live_test::main_of_waiting_tests![
+    redis_that_is_stopped_and_started_loses_nothing,
+    redis_that_pauses_leaves_requests_unanswered_and_loses_nothing,
+    redis_that_is_killed_keeps_what_it_wrote_to_disk,
+    data_loss_of_a_killed_in_memory_redis_is_detected,
+    nats_that_is_stopped_and_started_loses_nothing,
+    nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing,
+    nats_that_is_killed_keeps_what_it_acknowledged,
+    data_loss_of_nats_restarted_without_its_stream_is_detected,
+];
