@@ -75,7 +75,11 @@ fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String>
 /// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stand-in, or stores
 /// with promises in the contract. Official images alone, such as a Redis next to stand-ins, do not count.
 fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
-    let does_work = |image: &Image| matches!(image.runs, ImageSource::Standin(_) | ImageSource::Image(_));
+    let listed = stand_ins(contract, objects);
+    let does_work = |image: &Image| match image.runs {
+        ImageSource::Standin(_) => listed.contains_key(&image.name.value),
+        _ => matches!(image.runs, ImageSource::Image(_)),
+    };
     let is_replaced = |name: &str| contract.images.iter().any(|image| pattern::matches(&image.name.value, name));
     let mut names = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     let has_promised_stores = !contract.promises.is_empty() && !contract.stores.is_empty();
@@ -177,6 +181,7 @@ mod tests {
             (listener, vec!["shop/web:1", "shop/api:1"], true),
             (listener, vec!["shop/web:1", "bitnami/redis:7"], true),
             ("{name: shop/web, runs: {standin: gateway}}", vec!["shop/web:1"], true),
+            ("{name: shop/web, runs: {standin: gateway}}", vec!["redis:7"], false),
             ("{name: shop/web, runs: {image: 'example.com/web:1'}}", vec!["shop/web:1"], true),
         ] {
             let contract = Contract::parse("c", &text(images)).unwrap();

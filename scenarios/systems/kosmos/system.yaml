@@ -18,7 +18,8 @@ overlays:
     rendered: rendered/canary.yaml
     remark: >-
       the pods of Zeus and the weights of its versions come from the controller of Argo Rollouts: where it is not installed, Zeus runs
-      nowhere, and of the canary only its manifests are judged
+      nowhere, and of the canary only its manifests are judged. The controller must be set to the API group traefik.containo.us
+      (finding 21)
   canary-standin:
     path: deploy/canary-standin
     rendered: rendered/canary-standin.yaml
@@ -507,14 +508,12 @@ procedures:
 canaries:
   - rollout: zeus-orchestrator
     namespace: kosmos-core
-    ingressRoute: kosmos-api
     weights: [10, 30, 50, 100]
     within: 25m
     promise: canary
     overlays: [canary]
   - rollout: zeus-orchestrator
     namespace: kosmos-core
-    ingressRoute: kosmos-api
     weights: [10, 30, 50, 100]
     within: 2m
     promise: canary
@@ -575,6 +574,8 @@ objects:
     namespace: kosmos-core
     has: {roleRef: {kind: Role, name: kosmos-agent-role}}
     promise: account.rights
+    # Not where the stand-in for Argo Rollouts has a role, too.
+    overlays: [production, printed, staging, canary]
   - kind: Deployment
     name: zeus-orchestrator
     namespace: kosmos-core

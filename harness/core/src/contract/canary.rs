@@ -13,9 +13,7 @@ pub struct Canary {
     pub rollout: Located<String>,
     /// The namespace of the Rollout.
     pub namespace: Ref,
-    /// The name of the IngressRoute through which requests arrive, in any namespace.
-    pub ingress_route: String,
-    /// In percent: at each pause, and last when the release is complete.
+    /// In percent: during each pause, analysis and experiment, and last when the release is complete.
     pub weights: Vec<u8>,
     /// The time limit for the whole release, including its pauses.
     pub within: HumanDuration,

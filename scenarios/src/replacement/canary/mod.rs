@@ -8,8 +8,8 @@ mod shares;
 
 use futures::future::try_join_all;
 use gauntlet_chaos::canary::CanaryRelease;
-use gauntlet_cluster::apply;
 use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::{apply, images};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::canary::Canary;
 use gauntlet_core::duration::HumanDuration;
@@ -40,7 +40,7 @@ impl Scenario for ReleaseCanary {
     fn info(&self) -> Info {
         Info {
             name: "release.canary",
-            summary: "a new version of an Argo Rollout is released: at each step it gets the promised share of requests",
+            summary: "a new version of an Argo Rollout is released: at each pause it gets the promised share of requests",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(7200),
@@ -54,7 +54,7 @@ impl Scenario for ReleaseCanary {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         for canary in ctx.deployment().canaries() {
             let release = Release::find(ctx, canary).await?;
-            if !release.has_controller().await? {
+            if !deploys_controller(ctx.deployed_objects()) && !release.has_controller().await? {
                 ctx.inapplicable(Inapplicable::NoRolloutsController { rollout: canary.rollout.value.clone() });
                 return Ok(());
             }
@@ -62,6 +62,13 @@ impl Scenario for ReleaseCanary {
         }
         Ok(())
     }
+}
+
+/// Whether the deployment has the image of the controller, which then has to work.
+fn deploys_controller(objects: &[Value]) -> bool {
+    objects.iter().flat_map(images::containers).any(|container| {
+        images::without_tag(container["image"].as_str().unwrap_or_default()).ends_with("/argo-rollouts")
+    })
 }
 
 /// A deployed object, to be read again.
@@ -173,7 +180,7 @@ impl<'a> Release<'a> {
     async fn share(&self, rollout: &Value) -> Result<String, Error> {
         let objects = try_join_all(self.routing.iter().map(Live::read)).await?;
         let pods = self.ctx.view().snapshot().pods;
-        Ok(Routing { objects: &objects, pods: &pods }.share(&self.canary.ingress_route, rollout))
+        Ok(Routing { objects: &objects, pods: &pods }.share(rollout))
     }
 
     /// Judges the shares of a release that is complete.
@@ -196,10 +203,16 @@ impl<'a> Release<'a> {
     }
 }
 
-/// The index of the step at which the Rollout is paused.
+/// Whether a release waits at this step, with the weight that it has.
+fn is_pause(step: &Value) -> bool {
+    ["pause", "analysis", "experiment"].iter().any(|kind| step[kind].is_object())
+}
+
+/// The index of the step at which the Rollout waits. During an analysis or an experiment its phase is not `Paused`.
 fn paused_at(rollout: &Value) -> Option<usize> {
-    let status = &rollout["status"];
-    status["currentStepIndex"].as_u64().filter(|_| status["phase"] == "Paused")?.try_into().ok()
+    let index = usize::try_from(rollout["status"]["currentStepIndex"].as_u64()?).ok()?;
+    let step = &rollout["spec"]["strategy"]["canary"]["steps"][index];
+    (is_pause(step) && (step["pause"].is_null() || rollout["status"]["phase"] == "Paused")).then_some(index)
 }
 
 /// The state of a Rollout whose release is not complete.
@@ -223,7 +236,7 @@ fn compare(
     at_end: String,
 ) -> CheckResult {
     let steps = list(&rollout["spec"]["strategy"]["canary"], "steps").enumerate();
-    let missed = steps.filter(|(index, step)| step["pause"].is_object() && !in_pauses.contains_key(index));
+    let missed = steps.filter(|(index, step)| is_pause(step) && !in_pauses.contains_key(index));
     let steps: Vec<usize> = missed.map(|(index, _)| index).collect();
     if !steps.is_empty() {
         return check.unknown(Finding::not_observed(NotObserved::PausesMissed { steps }));
@@ -234,7 +247,7 @@ fn compare(
     };
     let found = joined(in_pauses.into_values().chain([at_end]).collect());
     let expected = joined(promised.iter().map(u8::to_string).collect());
-    let property = "percent of requests at each step";
+    let property = "percent of requests at each pause and at the end";
     let properties = vec![format!("{property}: {found}")];
     match found == expected {
         true => check.held(Finding::Conformance { properties, differences: vec![] }),
@@ -265,6 +278,22 @@ mod tests {
             let shares = in_pauses.iter().map(|(step, share)| (*step, (*share).to_owned())).collect();
             let result = compare(&check, &[10, 50, 100], &rollout, shares, at_end.to_owned());
             assert_eq!(result.outcome, expected, "{in_pauses:?} {at_end}");
+        }
+    }
+
+    #[test]
+    fn a_release_waits_at_pauses_and_analyses() {
+        let steps = json!([{"setWeight": 10}, {"pause": {}}, {"analysis": {}}]);
+        for (index, phase, expected) in [
+            (0, "Paused", None),
+            (1, "Progressing", None),
+            (1, "Paused", Some(1)),
+            (2, "Progressing", Some(2)),
+            (3, "Healthy", None),
+        ] {
+            let status = json!({"currentStepIndex": index, "phase": phase});
+            let rollout = json!({"spec": {"strategy": {"canary": {"steps": steps}}}, "status": status});
+            assert_eq!(paused_at(&rollout), expected, "{status}");
         }
     }
 

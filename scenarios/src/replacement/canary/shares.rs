@@ -29,15 +29,17 @@ struct Backend<'a> {
 }
 
 impl<'a> Routing<'a> {
-    /// The percentage of requests that the Rollout's current version gets, as in `30`. Routes of the IngressRoute that
-    /// lead to the Rollout with different shares are all named, as in `30 or 25`.
-    pub fn share(&self, ingress_route: &str, rollout: &Value) -> String {
+    /// The percentage of requests that the Rollout's current version gets, as in `30`. Routes that lead to the
+    /// Rollout with different shares are all named, as in `30 or 25`. A preview route to the canary alone is left out.
+    pub fn share(&self, rollout: &Value) -> String {
         let is_of_rollout = |pod: &&Pod| is_selected(pod, namespace(rollout), &rollout["spec"]["selector"]);
         let hash = rollout["status"]["currentPodHash"].as_str();
         let is_new = |pod: &Pod| is_of_rollout(&pod) && pod.labels().get(HASH_LABEL).map(String::as_str) == hash;
         let mut shares = Vec::new();
-        for object in self.named("IngressRoute", ingress_route) {
-            for route in list(&object["spec"], "routes") {
+        let canary = &rollout["spec"]["strategy"]["canary"]["canaryService"];
+        let is_preview = |route: &Value| list(route, "services").all(|service| service["name"] == *canary);
+        for object in self.objects.iter().filter(|object| object["kind"] == "IngressRoute") {
+            for route in list(&object["spec"], "routes").filter(|route| !is_preview(route)) {
                 let backends = self.backends(namespace(object), route, 1.0, 0);
                 let share = in_percent(&backends, is_new);
                 if backends.iter().any(|it| it.pods.iter().any(is_of_rollout)) && !shares.contains(&share) {
@@ -46,10 +48,6 @@ impl<'a> Routing<'a> {
             }
         }
         if shares.is_empty() { "no route".to_owned() } else { shares.join(" or ") }
-    }
-
-    fn named(&self, kind: &str, name: &str) -> impl Iterator<Item = &'a Value> {
-        self.objects.iter().filter(move |object| object["kind"] == kind && object["metadata"]["name"] == name)
     }
 
     /// Divides `part` among the `services` of a route or a TraefikService. Traefik's default weight is 1.
@@ -63,7 +61,11 @@ impl<'a> Routing<'a> {
     fn backend(&self, own_namespace: &str, service: &Value, part: f64, depth: u8) -> Vec<Backend<'a>> {
         let (kind, name) = (service["kind"].as_str().unwrap_or("Service"), service["name"].as_str().unwrap_or(""));
         let place = service["namespace"].as_str().unwrap_or(own_namespace);
-        let found = self.named(kind, name).find(|object| namespace(object) == place && depth < MAX_DEPTH);
+        let found = self
+            .objects
+            .iter()
+            .find(|it| it["kind"] == kind && it["metadata"]["name"] == name && namespace(it) == place);
+        let found = found.filter(|_| depth < MAX_DEPTH);
         match found.map(|object| &object["spec"]) {
             Some(spec) if spec["weighted"].is_object() => self.backends(place, &spec["weighted"], part, depth + 1),
             // Responses from mirrors are discarded.
@@ -71,6 +73,7 @@ impl<'a> Routing<'a> {
             Some(spec) if spec["selector"].is_object() => {
                 let selector = json!({"matchLabels": spec["selector"]});
                 let serving = self.pods.iter().filter(|pod| is_ready(pod) && is_selected(pod, place, &selector));
+                let serving = serving.filter(|pod| has_port(pod, spec, &service["port"]));
                 vec![Backend { part, pods: serving.map(AsRef::as_ref).collect() }]
             }
             _ => vec![Backend { part, pods: vec![] }],
@@ -89,6 +92,18 @@ fn in_percent(backends: &[Backend<'_>], is_new: impl Fn(&Pod) -> bool) -> String
     }
     let lost = (unserved > 0.0).then(|| format!(" ({:.0} reach no pod)", unserved * 100.0));
     format!("{:.0}{}", new * 100.0, lost.unwrap_or_default())
+}
+
+/// Whether the pod declares the target of this port of a Service. One that declares no port may listen on any number.
+fn has_port(pod: &Pod, service: &Value, port: &Value) -> bool {
+    let found = list(service, "ports").find(|it| it["port"] == *port || (port.is_string() && it["name"] == *port));
+    let Some(target) = found.map(|it| it.get("targetPort").unwrap_or(&it["port"])) else { return false };
+    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let declared: Vec<_> = containers.flat_map(|container| container.ports.iter().flatten()).collect();
+    match target.as_str() {
+        Some(name) => declared.iter().any(|it| it.name.as_deref() == Some(name)),
+        None => declared.is_empty() || declared.iter().any(|it| *target == it.container_port),
+    }
 }
 
 fn namespace(object: &Value) -> &str {
@@ -112,30 +127,34 @@ mod tests {
     fn share(routes: &[Value]) -> String {
         let pod = |hash: &str| {
             let metadata = json!({"namespace": "shop", "labels": {"app": "web", HASH_LABEL: hash}});
-            let pod = json!({"metadata": metadata, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+            let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "web", "ports": [{"containerPort": 80}]}]},
+                "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
             Arc::new(serde_json::from_value(pod).unwrap())
         };
-        let weights = json!([{"name": "stable", "weight": 90}, {"name": "canary", "weight": 10}]);
+        let weights =
+            json!([{"name": "stable", "port": 80, "weight": 90}, {"name": "canary", "port": 80, "weight": 10}]);
         let routes: Vec<Value> = routes.iter().map(|services| json!({"services": services})).collect();
+        let ports = json!([{"port": 80}, {"port": 81, "targetPort": 8081}]);
         let objects = [
-            object("Service", "all", &json!({"selector": {"app": "web"}})),
-            object("Service", "stable", &json!({"selector": {HASH_LABEL: "old"}})),
-            object("Service", "canary", &json!({"selector": {HASH_LABEL: "new"}})),
-            object("Service", "other", &json!({"selector": {"app": "other"}})),
+            object("Service", "all", &json!({"ports": ports, "selector": {"app": "web"}})),
+            object("Service", "stable", &json!({"ports": ports, "selector": {HASH_LABEL: "old"}})),
+            object("Service", "canary", &json!({"ports": ports, "selector": {HASH_LABEL: "new"}})),
+            object("Service", "other", &json!({"ports": ports, "selector": {"app": "other"}})),
             object("TraefikService", "weighted", &json!({"weighted": {"services": weights}})),
-            object("TraefikService", "mirrored", &json!({"mirroring": {"name": "stable"}})),
+            object("TraefikService", "mirrored", &json!({"mirroring": {"name": "stable", "port": 80}})),
             object("TraefikService", "loop", &json!({"mirroring": {"kind": "TraefikService", "name": "loop"}})),
             object("IngressRoute", "shop", &json!({"routes": routes})),
         ];
         let mut rollout = object("Rollout", "web", &json!({"selector": {"matchLabels": {"app": "web"}}}));
+        rollout["spec"]["strategy"]["canary"]["canaryService"] = "canary".into();
         rollout["status"]["currentPodHash"] = "new".into();
-        Routing { objects: &objects, pods: &["old", "old", "old", "new"].map(pod) }.share("shop", &rollout)
+        Routing { objects: &objects, pods: &["old", "old", "old", "new"].map(pod) }.share(&rollout)
     }
 
     #[test]
     fn the_share_follows_weights_and_then_pods() {
         let traefik = |name: &str| json!({"kind": "TraefikService", "name": name});
-        let plain = |name: &str| json!({"name": name});
+        let plain = |name: &str| json!({"name": name, "port": 80});
         for (routes, expected) in [
             (vec![json!([traefik("weighted")])], "10"),
             (vec![json!([plain("all")])], "25"),
@@ -144,7 +163,9 @@ mod tests {
             (vec![json!([traefik("weighted")]), json!([plain("all")])], "10 or 25"),
             (vec![json!([traefik("weighted")]), json!([plain("other")])], "10"),
             (vec![json!([plain("canary"), plain("other")])], "50 (50 reach no pod)"),
-            (vec![json!([{"name": "all", "namespace": "elsewhere"}])], "no route"),
+            (vec![json!([{"name": "all", "port": 80, "namespace": "elsewhere"}])], "no route"),
+            (vec![json!([traefik("weighted")]), json!([plain("canary")])], "10"),
+            (vec![json!([plain("stable"), {"name": "canary", "port": 81}])], "0 (50 reach no pod)"),
             (vec![json!([traefik("loop")])], "no route"),
         ] {
             assert_eq!(share(&routes), expected, "{routes:?}");

@@ -10,9 +10,10 @@ metadata:
   namespace: kosmos-rollouts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
+kind: Role
 metadata:
-  name: kosmos-rollouts-controller
+  name: rollouts-controller
+  namespace: kosmos-core
 rules:
   - {apiGroups: [argoproj.io], resources: [rollouts], verbs: [list]}
   - {apiGroups: [argoproj.io], resources: [rollouts/status], verbs: [patch]}
@@ -21,10 +22,11 @@ rules:
   - {apiGroups: [traefik.containo.us], resources: [traefikservices], verbs: [get, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
+kind: RoleBinding
 metadata:
-  name: kosmos-rollouts-controller
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kosmos-rollouts-controller}
+  name: rollouts-controller
+  namespace: kosmos-core
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: rollouts-controller}
 subjects:
   - {kind: ServiceAccount, name: rollouts-controller, namespace: kosmos-rollouts}
 ---
@@ -50,6 +52,7 @@ spec:
         - name: controller
           image: argoproj/argo-rollouts:v1.8.0
           env:
+            - {name: WATCH_NAMESPACE, value: kosmos-core}
             - {name: TRAEFIK_API_GROUP, value: traefik.containo.us}
           resources:
             requests: {cpu: 50m, memory: 64Mi}
