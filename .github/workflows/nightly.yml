@@ -52,6 +52,7 @@ jobs:
           - {system: volundr, overlay: development}
           - {system: volundr, overlay: production}
           - {system: volundr, overlay: required}
+          - {system: voting, overlay: production}
     steps:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet
@@ -90,7 +91,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr]
+        system: [cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
     steps:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet

@@ -40,6 +40,7 @@ pub const ALL: &[Part] = &[
     part("ledger", SHORT, &[]),
     part("kosmos", SHORT, &[]),
     part("kosmos-control-plane", SHORT, &[]),
+    part("voting", SHORT, &[]),
     part("cordum", "network", &["network.matrix", "nats.peer-loss", "backup.redis"]),
     part("gorax", "pods", &["monitoring.scrape", "postgres.connections", "worker.loss", "release.restart", "pod.kill"]),
     part("volundr", "volumes", &["volumes.promises"]),
