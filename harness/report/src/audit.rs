@@ -125,13 +125,16 @@ pub fn matrix(all: &[Audited]) -> String {
 fn summary(all: &[Audited]) -> String {
     let count = |grade| all.iter().filter(|one| one.grade == grade).count();
     let mutants = all.iter().filter(|one| one.mutant.is_some()).count();
+    let healthy = match mutants == all.len() {
+        true => "the healthy deployment was not run".to_owned(),
+        false => format!("{} on the healthy deployment", plural(count(Grade::FalseAlarm), "false alarm")),
+    };
     format!(
-        "{}: {} killed by the expected check, {} by another, {} survived; {} on the healthy deployment; {} unclear",
+        "{}: {} killed by the expected check, {} by another, {} survived; {healthy}; {} unclear",
         plural(mutants, "mutant"),
         count(Grade::Killed),
         count(Grade::KilledByAnother),
         count(Grade::Survived),
-        plural(count(Grade::FalseAlarm), "false alarm"),
         count(Grade::Unclear)
     )
 }
@@ -202,6 +205,8 @@ redis.failover        1           1         0        0  2 of 2 passed
 release.upgrade       0           0         0        1  not run
 4 mutants: 1 killed by the expected check, 1 by another, 1 survived; 1 false alarm on the healthy deployment; 1 unclear";
         assert_eq!(matrix(&all), expected);
+        let only_mutants = summary(&[audited("pod.kill", Some("lock"), Grade::Killed)]);
+        assert!(only_mutants.contains("the healthy deployment was not run"), "{only_mutants}");
     }
 
     #[test]
