@@ -211,9 +211,10 @@
 ---
 {
   "apiVersion": "rbac.authorization.k8s.io/v1",
-  "kind": "ClusterRole",
+  "kind": "Role",
   "metadata": {
-    "name": "kosmos-rollouts-controller"
+    "name": "rollouts-controller",
+    "namespace": "kosmos-core"
   },
   "rules": [
     {
@@ -339,14 +340,15 @@
 ---
 {
   "apiVersion": "rbac.authorization.k8s.io/v1",
-  "kind": "ClusterRoleBinding",
+  "kind": "RoleBinding",
   "metadata": {
-    "name": "kosmos-rollouts-controller"
+    "name": "rollouts-controller",
+    "namespace": "kosmos-core"
   },
   "roleRef": {
     "apiGroup": "rbac.authorization.k8s.io",
-    "kind": "ClusterRole",
-    "name": "kosmos-rollouts-controller"
+    "kind": "Role",
+    "name": "rollouts-controller"
   },
   "subjects": [
     {
@@ -1498,6 +1500,10 @@
         "containers": [
           {
             "env": [
+              {
+                "name": "WATCH_NAMESPACE",
+                "value": "kosmos-core"
+              },
               {
                 "name": "TRAEFIK_API_GROUP",
                 "value": "traefik.containo.us"
