@@ -259,6 +259,13 @@ mod tests {
     }
 
     #[test]
+    fn filters_to_skip_are_separated_by_commas_as_those_to_run_are() {
+        let cli = Cli::try_parse_from(["gauntlet", "run", "--only", "a,b", "--skip", "a,b"]).unwrap();
+        let Command::Run(run) = cli.command else { panic!("it is not a run") };
+        assert_eq!((run.skip.len(), &run.skip), (2, &run.only));
+    }
+
+    #[test]
     fn an_invalid_number_reports_the_valid_range() {
         for (arguments, range) in [
             (&["cluster", "up", "--port", "99999"][..], "from 0 to 65535"),

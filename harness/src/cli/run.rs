@@ -43,8 +43,8 @@ pub struct RunArgs {
 
     /// Skip scenarios whose name contains FILTER
     ///
-    /// Can be repeated.
-    #[arg(long, value_name = "FILTER")]
+    /// Several are separated by commas.
+    #[arg(long, value_name = "FILTER", value_delimiter = ',', value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub skip: Vec<String>,
 
     /// Check only that it starts and stays ready
