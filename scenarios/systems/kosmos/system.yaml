@@ -98,7 +98,7 @@ promises:
   - id: canary
     says: A new version of Zeus gets 10, 30, 50 and 100 percent of the requests, in 20 minutes
     reference: kosmos.md, Deployment Strategies, Canary Deployment with Argo Rollouts
-    enforcedBy: Argo Rollouts
+    enforcedBy: argoproj/argo-rollouts
     overlays: [canary, canary-standin]
   - id: scaling.pace
     says: Zeus doubles within 15 s, and loses a tenth a minute after 5 quiet minutes
