@@ -2,9 +2,11 @@
 //!
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
+//! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
 
 pub mod manifests;
 pub mod namespace;
+mod previous;
 
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::is_chart;
@@ -56,9 +58,13 @@ pub async fn with_migration(mut system: System, no_install: bool) -> Result<Syst
 
 /// The release that is deployed before: another overlay of the same contract, or other manifests.
 async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
-    let is_overlay = !system.contract.promises.is_empty() && system.contract.overlays.contains_key(from);
+    let has_contract = !system.contract.promises.is_empty();
+    let is_overlay = has_contract && system.contract.overlays.contains_key(from);
     let previous = match (is_overlay, Path::new(from).exists()) {
         (true, _) => system.at_overlay(from),
+        (false, true) if has_contract => {
+            previous::by_contract(from, system, arguments.no_install, pulls_images).await?
+        }
         (false, true) => without_contract(from, arguments, pulls_images).await?,
         (false, false) => {
             let overlays = system.contract.overlays.keys().map(String::as_str);
