@@ -1,7 +1,7 @@
 //! Saves the cluster state that documented commands may change, so that it can be restored whether or not they succeed.
 
 use crate::mistake::Changed;
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::{jobs, nodes};
 use gauntlet_core::Error;
@@ -13,13 +13,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// Saved state: Deployment images, existing Jobs, and a schedulable node.
+/// Saved state: Deployment images, existing Jobs, and schedulable nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Before {
     deployments: Vec<Changed>,
     jobs: Vec<Value>,
-    node: Option<String>,
+    #[serde(default)]
+    nodes: Vec<String>,
 }
 
 impl Before {
@@ -31,14 +32,14 @@ impl Before {
         access: &Access,
         deployments: &[&Arc<Deployment>],
         jobs: &[(&str, &str)],
-        node: Option<String>,
+        nodes: Vec<String>,
     ) -> Result<Self, Error> {
         let jobs = jobs.iter().map(async |(namespace, name)| jobs::rerunnable(access, namespace, name).await);
         let jobs = try_join_all(jobs).await?.into_iter().flatten().collect();
-        Ok(Self { deployments: deployments.iter().map(|deployment| images(deployment)).collect(), jobs, node })
+        Ok(Self { deployments: deployments.iter().map(|deployment| images(deployment)).collect(), jobs, nodes })
     }
 
-    /// Restores Deployment images, recreates deleted Jobs, and uncordons the node.
+    /// Restores Deployment images, recreates deleted Jobs, and uncordons the nodes.
     ///
     /// # Errors
     /// An API request failed.
@@ -50,10 +51,8 @@ impl Before {
                 jobs::put_back(access, namespace, name, job.clone()).await?;
             }
         }
-        match &self.node {
-            Some(node) => nodes::uncordon(access, node).await,
-            None => Ok(()),
-        }
+        // An error for one node must not leave the others cordoned.
+        join_all(self.nodes.iter().map(|node| nodes::uncordon(access, node))).await.into_iter().collect()
     }
 }
 

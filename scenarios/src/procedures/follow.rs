@@ -18,7 +18,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::model::Ref;
 use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue, applied_folder};
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::{Check, Error, Finding, Observed, Proof, Subject, Unproven, names};
+use gauntlet_core::{Check, Error, Finding, Observed, Proof, Situation, Subject, Unproven, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
@@ -36,8 +36,8 @@ const SETTLES_WITHIN: Duration = Duration::from_secs(180);
 pub struct Commands<'a> {
     ctx: &'a ScenarioContext,
     kubectl: Kubectl,
-    /// The node that commands refer to.
-    node: Option<String>,
+    /// The nodes that commands refer to. The first one runs pods of the system.
+    nodes: Vec<String>,
     before: Before,
     templates: Templates,
     /// Each Deployment's template before its last release, which a rollback must restore.
@@ -50,7 +50,7 @@ pub struct Commands<'a> {
 
 impl<'a> Commands<'a> {
     /// # Errors
-    /// An API request failed, or the node must not be drained.
+    /// An API request failed, or a node must not be drained.
     pub async fn new(ctx: &'a ScenarioContext) -> Result<Self, Error> {
         let snapshot = ctx.view().snapshot();
         let is_of_system = |deployment: &&Arc<Deployment>| ctx.workloads.contains(&workload(deployment));
@@ -61,38 +61,62 @@ impl<'a> Commands<'a> {
         };
         let templates: Templates = deployments.iter().filter_map(template).collect();
         let last = Mutex::new(templates.clone());
-        let node = node(ctx).await?;
+        let nodes = nodes(ctx).await?;
         let contract = ctx.deployment();
         let jobs = contract.procedures().filter_map(|procedure| match &procedure.expect {
             Effect::JobSucceeded(name) => contract.workload(&name.value),
             _ => None,
         });
         let jobs: Vec<(&str, &str)> = jobs.map(|job| (job.namespace.as_str(), job.name.as_str())).collect();
-        let before = Before::of(ctx.access(), &deployments, &jobs, node.clone()).await?;
+        let before = Before::of(ctx.access(), &deployments, &jobs, nodes.clone()).await?;
         let pods = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter_map(|pod| pod.uid());
         let (pods, kubectl) = (pods.collect(), Kubectl::new(ctx.access())?);
-        Ok(Self { ctx, kubectl, node, before, templates, last, pods, has_failed: AtomicBool::new(false) })
+        Ok(Self { ctx, kubectl, nodes, before, templates, last, pods, has_failed: AtomicBool::new(false) })
     }
 
-    async fn follow(&self, procedure: &Procedure) -> Result<(), Error> {
-        let check = self.check(procedure, names::PROCEDURE_WORKS, &procedure.says.value);
+    /// Follows a procedure once, or for one node after the other. It stops where an operator would: after a failed step,
+    /// and if the system does not recover.
+    async fn follow_all(&self, procedure: &Procedure) -> Result<(), Error> {
+        let mut pass = Pass { procedure, node: self.nodes.first().map(String::as_str) };
+        let mut further = self.nodes.iter().skip(1).filter(|_| procedure.needs(RunValue::EachNode));
+        while self.follow(pass).await? {
+            let (Some(drained), Some(next)) = (pass.node, further.next()) else { return Ok(()) };
+            let check = self.ctx.check(names::STEADY_STATE, procedure.promise.as_str());
+            let check = check.when(Situation::NodeDrained(drained.to_owned()));
+            if !self.ctx.check_steady_state(&check, self.ctx.deployment().contract.steady_state.within.0).await {
+                return Ok(());
+            }
+            pass.node = Some(next);
+        }
+        self.has_failed.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Returns false if a command or the effect failed.
+    async fn follow(&self, pass: Pass<'_>) -> Result<bool, Error> {
+        let procedure = pass.procedure;
+        let check = self.check(pass, names::PROCEDURE_WORKS, &procedure.says.value);
         if let Some(why) = self.why_not_here(procedure) {
             self.ctx.record(check.not_judged(Finding::not_observed(why)));
-            return Ok(());
+            return Ok(true);
         }
         for (part, value) in &procedure.values {
             self.ctx.note(format!(
                 "in the commands of \"{}\", `{part}` is {}",
                 procedure.says.value,
-                self.value(*value)
+                pass.value(*value)
             ));
         }
         let release = match &procedure.expect {
             Effect::RolledBack(names) => self.release_to_roll_back(names).await,
             _ => None,
         };
-        let work = self.run_and_judge(procedure, check);
-        let Some(release) = release else { return work.await };
+        let Some(release) = release else { return self.run_and_judge(pass, check).await };
+        let mut has_worked = false;
+        let work = async {
+            has_worked = self.run_and_judge(pass, check).await?;
+            Ok(())
+        };
         if let Proof::Missing(why) = self.ctx.with_preparation(release, work).await? {
             let seen = match why {
                 Unproven::TimedOut { last_seen, .. } => format!("; last seen: {last_seen}"),
@@ -100,18 +124,14 @@ impl<'a> Commands<'a> {
             };
             return Err(Error::harness(format!("there is no release to roll back: its pods did not take over{seen}")));
         }
-        Ok(())
+        Ok(has_worked)
     }
 
-    async fn run_and_judge(&self, procedure: &Procedure, check: Check) -> Result<(), Error> {
-        let (deployment, node) = (self.ctx.deployment(), self.node.as_deref());
-        let snapshot = self.ctx.view().snapshot();
-        let templates = self.before_release(&procedure.expect, &snapshot);
-        let expected = Expected::new(deployment, &procedure.expect, node, &templates, &snapshot);
-        if !self.run_all(procedure).await? || !self.judge(procedure, &expected, check).await {
-            self.has_failed.store(true, Ordering::Relaxed);
-        }
-        Ok(())
+    async fn run_and_judge(&self, pass: Pass<'_>, check: Check) -> Result<bool, Error> {
+        let (expect, snapshot) = (&pass.procedure.expect, self.ctx.view().snapshot());
+        let templates = self.before_release(expect, &snapshot);
+        let expected = Expected::new(self.ctx.deployment(), expect, pass.node, &templates, &snapshot);
+        Ok(self.run_all(pass).await? && self.judge(pass, &expected, check).await)
     }
 
     /// The pod templates that a rollback must restore. Before a release, records the current ones.
@@ -136,13 +156,15 @@ impl<'a> Commands<'a> {
     }
 
     /// Checks the procedure's effect. Returns true also if it cannot be observed.
-    async fn judge(&self, procedure: &Procedure, expected: &Expected<'_>, check: Check) -> bool {
+    async fn judge(&self, pass: Pass<'_>, expected: &Expected<'_>, check: Check) -> bool {
+        let procedure = pass.procedure;
         if let Effect::Reloaded(workload) = &procedure.expect {
             let why = NotObserved::ConfigurationInUse { workload: workload.value.clone() };
             self.ctx.record(check.not_judged(Finding::not_observed(why)));
             return true;
         }
-        if !expected.can_show() {
+        // A further node may have no pods to evict, and must still be schedulable again.
+        if !expected.can_show() && pass.node == self.nodes.first().map(String::as_str) {
             self.ctx.record(check.unknown(Finding::not_observed(NotObserved::NothingToChange)));
             return true;
         }
@@ -151,17 +173,18 @@ impl<'a> Commands<'a> {
     }
 
     /// Runs the commands until one fails. Returns whether all succeeded.
-    async fn run_all(&self, procedure: &Procedure) -> Result<bool, Error> {
+    async fn run_all(&self, pass: Pass<'_>) -> Result<bool, Error> {
+        let procedure = pass.procedure;
         for command in &procedure.commands {
-            let arguments = procedure.arguments(command, |value| self.value(value)).map_err(Error::input)?;
+            let arguments = procedure.arguments(command, |value| pass.value(value)).map_err(Error::input)?;
             let (mut folder, mut unbuilt) = (None, None);
             if let Some(path) = applied_folder(&arguments) {
-                unbuilt = (!self.builds(procedure, command, path).await?).then(|| path.to_owned());
+                unbuilt = (!self.builds(pass, command, path).await?).then(|| path.to_owned());
                 folder = Some(self.manifests(procedure, path)?);
             }
             let folder = folder.as_ref().map_or(self.ctx.contract_folder(), TempDir::path);
             let ended = self.run(procedure, &arguments, folder).await?;
-            let check = self.check(procedure, names::COMMAND_WORKS, command);
+            let check = self.check(pass, names::COMMAND_WORKS, command);
             if let (Some(path), Some(0)) = (unbuilt, ended.exit_code) {
                 self.ctx.record(check.not_judged(Finding::not_observed(NotObserved::OtherFolderApplied { path })));
             } else if !self.record(&check, ended) {
@@ -190,13 +213,13 @@ impl<'a> Commands<'a> {
     /// Checks that the documented folder builds, as `kubectl apply -k` would first. A build failure is a separate
     /// finding: the run rendered the folder without `kubectl`'s restrictions. A mutant is built in place of its
     /// overlay.
-    async fn builds(&self, procedure: &Procedure, command: &str, path: &str) -> Result<bool, Error> {
+    async fn builds(&self, pass: Pass<'_>, command: &str, path: &str) -> Result<bool, Error> {
         let (path, folder) = match self.ctx.mutant_of(path) {
             Some(mutant) => (".", mutant),
             None => (path, self.ctx.contract_folder()),
         };
-        let built = self.run(procedure, &["kustomize", path].map(str::to_owned), folder).await?;
-        Ok(self.record(&self.check(procedure, names::OVERLAY_BUILDS, command), built))
+        let built = self.run(pass.procedure, &["kustomize", path].map(str::to_owned), folder).await?;
+        Ok(self.record(&self.check(pass, names::OVERLAY_BUILDS, command), built))
     }
 
     /// Creates a folder that has the deployed manifests at the documented `path`.
@@ -235,7 +258,7 @@ impl<'a> Commands<'a> {
 
     /// Why the procedure cannot be judged on this cluster, if so.
     fn why_not_here(&self, procedure: &Procedure) -> Option<NotObserved> {
-        if procedure.needs(RunValue::Node) && self.node.is_none() {
+        if procedure.needs_node() && self.nodes.is_empty() {
             return Some(NotObserved::NoNodeToDrain);
         }
         let Effect::RolledOut(names) = &procedure.expect else { return None };
@@ -249,15 +272,28 @@ impl<'a> Commands<'a> {
         (is_new_release && !names.iter().all(has_release)).then_some(NotObserved::NoOtherRelease)
     }
 
-    fn value(&self, value: RunValue) -> String {
-        match value {
-            RunValue::Node => self.node.clone().unwrap_or_default(),
-            RunValue::NewTag => NEW_TAG.to_owned(),
+    fn check(&self, pass: Pass<'_>, name: &str, about: &str) -> Check {
+        let check = self.ctx.check(name, pass.procedure.promise.as_str()).about(Subject::entry(about));
+        match pass.node.filter(|_| pass.procedure.needs(RunValue::EachNode)) {
+            Some(node) => check.when(Situation::NodeDrained(node.to_owned())),
+            None => check,
         }
     }
+}
 
-    fn check(&self, procedure: &Procedure, name: &str, about: &str) -> Check {
-        self.ctx.check(name, procedure.promise.as_str()).about(Subject::entry(about))
+/// One pass through the commands of a procedure.
+#[derive(Clone, Copy)]
+struct Pass<'a> {
+    procedure: &'a Procedure,
+    node: Option<&'a str>,
+}
+
+impl Pass<'_> {
+    fn value(self, value: RunValue) -> String {
+        match value {
+            RunValue::Node | RunValue::EachNode => self.node.unwrap_or_default().to_owned(),
+            RunValue::NewTag => NEW_TAG.to_owned(),
+        }
     }
 }
 
@@ -265,18 +301,24 @@ fn workload(deployment: &Deployment) -> Workload {
     Workload::new("Deployment", deployment.namespace().unwrap_or_default(), deployment.name_any())
 }
 
-/// The node whose loss has the most impact, if a command needs a node.
-async fn node(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
-    if !ctx.deployment().procedures().any(|procedure| procedure.needs(RunValue::Node)) {
-        return Ok(None);
+/// The nodes that commands need: first the one whose loss has the most impact, and for `each-node` all other workers.
+async fn nodes(ctx: &ScenarioContext) -> Result<Vec<String>, Error> {
+    let workers = ctx.cluster().workers();
+    let groups: Vec<Vec<String>> = workers.iter().map(|node| vec![node.clone()]).collect();
+    let is_needed = ctx.deployment().procedures().any(Procedure::needs_node);
+    let Some(first) = hardest(ctx, &groups).and_then(<[String]>::first).filter(|_| is_needed) else {
+        return Ok(vec![]);
+    };
+    let needs_all = ctx.deployment().procedures().any(|procedure| procedure.needs(RunValue::EachNode));
+    let others = workers.iter().filter(|node| needs_all && *node != first);
+    let chosen: Vec<String> = std::iter::once(first).chain(others).cloned().collect();
+    for node in &chosen {
+        nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
+        if nodes::is_cordoned(ctx.access(), node).await? {
+            return Err(Error::harness(format!("{node} is already cordoned, and not by Gauntlet")));
+        }
     }
-    let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-    let Some(node) = hardest(ctx, &nodes).and_then(|group| group.first()) else { return Ok(None) };
-    nodes::check_drainable(ctx.access(), ctx.view(), node).await?;
-    if nodes::is_cordoned(ctx.access(), node).await? {
-        return Err(Error::harness(format!("{node} is already cordoned, and not by Gauntlet")));
-    }
-    Ok(Some(node.clone()))
+    Ok(chosen)
 }
 
 #[async_trait]
@@ -289,7 +331,7 @@ impl Fault for Commands<'_> {
     async fn act(&mut self, _: &FaultContext) -> Result<(), Error> {
         let commands = &*self;
         for group in groups(commands.ctx.deployment().procedures()) {
-            try_join_all(group.into_iter().map(|procedure| commands.follow(procedure))).await?;
+            try_join_all(group.into_iter().map(|procedure| commands.follow_all(procedure))).await?;
         }
         Ok(())
     }

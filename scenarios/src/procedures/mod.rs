@@ -15,7 +15,7 @@ use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
-use gauntlet_core::contract::procedure::RunValue;
+use gauntlet_core::contract::procedure::Procedure;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
@@ -51,7 +51,7 @@ impl Scenario for ProceduresPrinted {
     }
 
     fn needs_second_node(&self, deployment: Deployment<'_>) -> bool {
-        deployment.procedures().any(|procedure| procedure.needs(RunValue::Node))
+        deployment.procedures().any(Procedure::needs_node)
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {

@@ -490,7 +490,7 @@ endpoints:
     rollouts: {errorsAtMost: 0%, promise: rolling.update}
     overlays: [production, printed, staging]
 
-# Step 3, which installs K3s, is left out: it needs a shell on the node. `drain.nodes` goes through all nodes.
+# Step 3, which installs K3s, is left out: it needs a shell on the node.
 procedures:
   - says: Upgrade Procedure
     commands:
@@ -498,7 +498,7 @@ procedures:
       - kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data
       - kubectl get nodes
       - kubectl uncordon node-1
-    values: {node-1: node}
+    values: {node-1: each-node}
     expect: drained
     within: 2m
     promise: upgrade

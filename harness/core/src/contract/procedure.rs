@@ -33,6 +33,8 @@ pub struct Procedure {
 pub enum RunValue {
     /// A node that runs pods of the system.
     Node,
+    /// Each worker node in turn: the procedure is repeated for every one.
+    EachNode,
     /// A tag that its images do not have yet.
     NewTag,
 }
@@ -78,6 +80,11 @@ impl Procedure {
     /// Whether a placeholder uses this value.
     pub fn needs(&self, wanted: RunValue) -> bool {
         self.values.values().any(|value| *value == wanted)
+    }
+
+    /// Whether a placeholder stands for a node.
+    pub fn needs_node(&self) -> bool {
+        self.needs(RunValue::Node) || self.needs(RunValue::EachNode)
     }
 
     /// The folders that its commands apply.

@@ -279,10 +279,10 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         }
         (names::MIGRATION_WORKS, finding) => format!("the migration failed: {}", self::finding(finding)),
         (names::COMMAND_WORKS | names::OVERLAY_BUILDS, finding) => {
-            format!("the documented command `{of}` fails: {}", self::finding(finding))
+            format!("the documented command `{of}` fails{}: {}", when(check), self::finding(finding))
         }
         (names::PROCEDURE_WORKS, finding) => {
-            format!("the procedure `{of}` does not do what it says: {}", self::finding(finding))
+            format!("the procedure `{of}` does not do what it says{}: {}", when(check), self::finding(finding))
         }
         (_, Finding::Dataset(comparison)) => backup::not_restored(comparison, of),
         (names::INCOMPLETE_BACKUP_REPORTED, finding) => {

@@ -51,7 +51,13 @@ fn effect(findings: &mut Findings<'_>, procedure: &Procedure) {
         Effect::RolledOut(names) | Effect::RolledBack(names) if names.is_empty() => {
             findings.add(&procedure.says, "`expect` names no Deployment");
         }
-        Effect::Drained if !procedure.needs(RunValue::Node) => {
+        _ if procedure.needs(RunValue::Node) && procedure.needs(RunValue::EachNode) => {
+            findings.add(&procedure.says, "`values` has both `node` and `each-node`");
+        }
+        other if *other != Effect::Drained && procedure.needs(RunValue::EachNode) => {
+            findings.add(&procedure.says, "`each-node` is for procedures with `expect: drained`");
+        }
+        Effect::Drained if !procedure.needs_node() => {
             let hint = "declare the placeholder for the node: `values: {<node>: node}`";
             findings.add_hinted(&procedure.says, "the procedure does not specify which node is drained", hint);
         }
