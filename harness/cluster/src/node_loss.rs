@@ -69,21 +69,27 @@ pub fn is_given_up(pod: &Pod) -> bool {
 /// # Errors
 /// An API request failed.
 pub async fn give_up(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
-    try_join_all(pods.iter().map(async |pod| {
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
-        let preconditions = Some(Preconditions { uid: pod.uid(), resource_version: None });
-        let api: Api<Pod> = Api::namespaced(access.client.clone(), &namespace);
-        match api.delete(&name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
-            Ok(_) => Ok(()),
-            // The pod is already deleted or replaced.
-            Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(()),
-            Err(error) => {
-                Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error))))
-            }
-        }
-    }))
-    .await
-    .map(drop)
+    try_join_all(pods.iter().map(|pod| delete(access, pod, None))).await.map(drop)
+}
+
+/// Removes a pod without waiting for its node, as `kubectl delete --force` does.
+///
+/// # Errors
+/// The API request failed.
+pub async fn force_delete(access: &Access, pod: &Pod) -> Result<(), Error> {
+    delete(access, pod, Some(0)).await
+}
+
+async fn delete(access: &Access, pod: &Pod, grace_period_seconds: Option<u32>) -> Result<(), Error> {
+    let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+    let preconditions = Some(Preconditions { uid: pod.uid(), resource_version: None });
+    let api: Api<Pod> = Api::namespaced(access.client.clone(), &namespace);
+    match api.delete(&name, &DeleteParams { grace_period_seconds, preconditions, ..DeleteParams::default() }).await {
+        Ok(_) => Ok(()),
+        // The pod is already deleted or replaced.
+        Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(()),
+        Err(error) => Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error)))),
+    }
 }
 
 #[cfg(test)]

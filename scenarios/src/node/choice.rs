@@ -1,6 +1,7 @@
 //! Chooses the nodes to stop: those whose loss affects the deployment most.
 
 use super::outage::{is_behind, node_of};
+use super::volumes::bound_pods;
 use crate::redis::placement::PlacedCluster;
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
@@ -9,8 +10,9 @@ use k8s_openapi::api::core::v1::Pod;
 use std::sync::Arc;
 
 /// The group of nodes with most pods that would not come back; of several, the one whose loss leaves most Services with
-/// several replicas without a pod, then the one that takes all replicas of most workloads, then most stores as a whole,
-/// then most pods of the deployment, and of these the first. `None` where no group has a pod of the deployment.
+/// several replicas without a pod, then the one that takes all replicas of most workloads, then most volumes that
+/// are promised to be bound to their node, then most stores as a whole, then most pods of the deployment, and of these
+/// the first. `None` where no group has a pod of the deployment.
 pub fn hardest<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
     Placement::of(ctx).hardest(groups, |_| false)
 }
@@ -36,6 +38,8 @@ struct Placement {
     services: Vec<Nodes>,
     /// One entry per workload with several pods, since workers have no Service.
     workloads: Vec<Nodes>,
+    /// Pods whose volumes are bound to their node.
+    bound: Nodes,
     stores: Vec<Nodes>,
     all: Nodes,
 }
@@ -51,6 +55,7 @@ impl Placement {
             irreplaceable: nodes_of(pods().filter(|pod| is_irreplaceable(pod))),
             services: services.map(|endpoint| nodes_of(pods().filter(|pod| is_behind(endpoint, pod)))).collect(),
             workloads: serving.map(|it| nodes_of(it.pods(&snapshot))).filter(|nodes| nodes.len() > 1).collect(),
+            bound: nodes_of(bound_pods(deployment, &snapshot).iter().map(|(.., pod)| pod)),
             stores: members.map(|workload| nodes_of(ready::pods_of(workload, &snapshot).iter())).collect(),
             all: nodes_of(pods()),
         }
@@ -61,7 +66,7 @@ impl Placement {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
             let whole = |each: &[Nodes]| each.iter().filter(|it| !it.is_empty() && it.iter().all(is_lost)).count();
             let lost = |pods: &Nodes| pods.iter().filter(|node| is_lost(node)).count();
-            let sets = (whole(&self.services), whole(&self.workloads), whole(&self.stores));
+            let sets = (whole(&self.services), whole(&self.workloads), lost(&self.bound), whole(&self.stores));
             (stops_redis(group), lost(&self.irreplaceable), sets, lost(&self.all))
         };
         let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
@@ -104,6 +109,9 @@ mod tests {
             let chosen = placement.hardest(&groups, |_| false);
             assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
         }
+        let (bound, stores) = (nodes("c"), vec![nodes("a")]);
+        let placement = Placement { bound, stores, all: nodes("aabc"), ..Placement::default() };
+        assert_eq!(placement.hardest(&groups, |_| false), Some(groups[2].as_slice()));
         let placement = Placement { services: vec![nodes("aa")], all: nodes("aaabbc"), ..Placement::default() };
         assert_eq!(placement.hardest(&groups, |group| group == ["c"]), Some(groups[2].as_slice()));
         let placement = Placement { irreplaceable: nodes("b"), ..placement };

@@ -7,6 +7,7 @@
 //! - `choice`: which nodes are lost
 //! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
 //! - `budgets`: whether disruption budgets protect the pods that are left
+//! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
 
 mod avoided;
 mod budgets;
@@ -14,6 +15,7 @@ mod choice;
 mod loss;
 mod outage;
 mod power_loss;
+mod volumes;
 mod zone;
 
 pub(crate) use choice::hardest;

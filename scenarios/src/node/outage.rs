@@ -5,6 +5,7 @@
 //! keep running.
 
 use super::avoided::AfterNotice;
+use super::volumes::check_bound;
 use crate::workload::tool::Tool;
 use crate::workload::{Client, Writers, checks, start_asking};
 use gauntlet_chaos::outage::{NodeOutage, Outage};
@@ -53,7 +54,10 @@ pub async fn lose(
             replace_elsewhere(ctx, nodes, check(names::REPLACED_ELSEWHERE), within).await?;
             return Ok(None);
         }
-        Ok(Some(AfterNotice::observe(ctx, &fleet, nodes).await))
+        let after_notice = AfterNotice::observe(ctx, &fleet, nodes).await;
+        // Last, because it removes lost pods from their Services.
+        check_bound(ctx, nodes, situation).await?;
+        Ok(Some(after_notice))
     };
     let observed = ctx.with_fault(NodeOutage::new(nodes.to_vec(), outage), &control, observe).await?;
     let Some(observed) = observed else {

@@ -111,7 +111,7 @@ async fn stay(own: &OwnVolumes<'_>, check: &Check, claim: &str) -> Result<Option
 }
 
 /// `Ok(true)` if the pod has a node, `Ok(false)` if its volume keeps it from one. The error is any other state.
-fn is_scheduled(pod: &Pod) -> Result<bool, String> {
+pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
     if pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()) {
         return Ok(true);
     }

@@ -12,6 +12,8 @@ pub(crate) mod own;
 mod retained;
 mod shared;
 
+pub(crate) use bound::is_scheduled;
+
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::volumes::VolumePromise;
 use gauntlet_core::duration::HumanDuration;

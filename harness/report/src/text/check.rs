@@ -68,7 +68,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::CERTIFICATE_FITS => format!("certificates of the Ingress {of} are valid and match its hosts"),
         names::CERTIFICATE_LIFETIME => format!("certificates that {of} serves are valid for as long as promised"),
         names::CERTIFICATE_SERVED => format!("TLS clients of the Ingress {of} get a valid certificate for their host"),
-        names::COMMAND_WORKS => format!("`{of}` works as documented"),
+        names::COMMAND_WORKS => during(&format!("`{of}` works as documented")),
         names::COMMITS_CONFIRMED => {
             format!("a replica of {of} confirms each commit before it is acknowledged to clients")
         }
@@ -128,7 +128,7 @@ pub(super) fn expected(check: &Check) -> String {
         names::PODS_STAY => format!("pods of {of} are not replaced"),
         names::REQUESTS_NOT_CUT => format!("pods of {of} finish in-flight requests before they terminate"),
         names::PRIMARY_REJOINS => "the old primary rejoins as a replica in sync".to_owned(),
-        names::PROCEDURE_WORKS => format!("the procedure `{of}` does what it says"),
+        names::PROCEDURE_WORKS => during(&format!("the procedure `{of}` does what it says")),
         names::QUORUM_DURING_ROLLOUT => format!("a rollout leaves a quorum of {of} ready"),
         names::QUORUM_IN_OTHER_ZONES => format!("the loss of any zone leaves a quorum of {of}"),
         names::QUORUM_KEPT => format!("every eviction leaves a quorum of {of} ready"),
@@ -177,6 +177,9 @@ pub(super) fn expected(check: &Check) -> String {
         names::WRITES_NEED_QUORUM => during(&format!("{of} acknowledges no write")),
         names::WORKLOAD_STARTS => format!("{of} starts and becomes ready"),
         names::VOLUMES_CLOSED => format!("unrelated pods cannot mount the volumes {of}"),
+        names::VOLUMES_BOUND_TO_NODE if check.situation.as_ref().is_some_and(|it| *it != Situation::NoFault) => {
+            during(&format!("the volume {of} keeps its pod from other nodes"))
+        }
         names::VOLUMES_BOUND_TO_NODE => format!("the volumes {of} keep their pods on one node"),
         names::VOLUMES_RETAINED => format!("the data of the volumes {of} outlives their claims"),
         names::VOLUMES_SHARED => format!("pods on several nodes write to the volumes {of}"),
