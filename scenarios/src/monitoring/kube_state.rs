@@ -3,7 +3,7 @@
 //!
 //! Names and labels: github.com/kubernetes/kube-state-metrics, `docs/metrics`.
 
-use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::ready::{is_finished, is_ready};
 use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -72,12 +72,20 @@ fn is_in(object: &impl ResourceExt, namespaces: &BTreeSet<&str>) -> bool {
     object.namespace().is_some_and(|namespace| namespaces.contains(namespace.as_str()))
 }
 
-/// The supported `wanted` metrics for objects in these namespaces, in Prometheus text format. Pods that are neither
-/// ready nor succeeded are omitted: in the steady state they are leftovers of earlier faults, or starting jobs.
+fn was_killed(pod: &Pod) -> bool {
+    let containers = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
+    containers.filter_map(|it| it.state.as_ref()?.terminated.as_ref()).any(|ended| ended.exit_code > 128)
+}
+
+/// The supported `wanted` metrics for objects in these namespaces, in Prometheus text format. Pods that have neither
+/// finished nor become ready are omitted, since in the steady state they are starting jobs. So are pods that terminate or
+/// were killed by a signal, which earlier faults leave behind.
 pub fn metrics(snapshot: &Snapshot, namespaces: &BTreeSet<&str>, wanted: &BTreeSet<&str>) -> String {
     let mut series = Series::default();
-    let is_done = |pod: &Pod| pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Succeeded"));
-    for pod in snapshot.pods.iter().filter(|pod| is_in(&***pod, namespaces) && (is_ready(pod) || is_done(pod))) {
+    let is_settled = |pod: &Pod| {
+        (is_ready(pod) || (is_finished(pod) && !was_killed(pod))) && pod.metadata.deletion_timestamp.is_none()
+    };
+    for pod in snapshot.pods.iter().filter(|pod| is_in(&***pod, namespaces) && is_settled(pod)) {
         series.pod(pod);
     }
     series.workloads(snapshot, namespaces);
@@ -101,7 +109,8 @@ mod tests {
         Snapshot {
             pods: vec![
                 pod("shop", "a", "Running", "True"),
-                pod("shop", "b", "Failed", "False"),
+                pod("shop", "b", "Pending", "False"),
+                pod("jobs", "d", "Failed", "False"),
                 pod("bank", "c", "Running", "True"),
             ],
             deployments: vec![Arc::new(from_value(web).unwrap())],
@@ -120,6 +129,12 @@ mod tests {
             let text = metrics(&snapshot(), &["shop"].into(), &[metric].into());
             assert_eq!(text.lines().map(|line| &line[metric.len()..]).collect::<Vec<_>>(), expected, "{metric}");
         }
+    }
+
+    #[test]
+    fn a_failed_pod_has_series() {
+        let text = metrics(&snapshot(), &["jobs"].into(), &["kube_pod_status_phase"].into());
+        assert!(text.contains("pod=\"d\",phase=\"Failed\"} 1\n"), "{text}");
     }
 
     #[test]
