@@ -153,6 +153,20 @@ fn mistakes_are_located_and_explained() {
 }
 
 #[test]
+fn canaries_and_procedures_that_cannot_be_tested_are_refused() {
+    let kosmos = include_str!("../../../scenarios/systems/kosmos/system.yaml");
+    for (from, to, expected) in [
+        ("weights: [10, 30, 50, 100]", "weights: []", "`weights` needs percentages"),
+        ("weights: [10, 30, 50, 100]", "weights: [10, 101]", "`weights` needs percentages"),
+        ("{node-1: each-node}", "{node-1: each-node, nodes: node}", "both `node` and `each-node`"),
+        ("expect: drained", "expect: {reloaded: hermes}", "`each-node` is for procedures with"),
+    ] {
+        let problems = Contract::parse("system.yaml", &kosmos.replacen(from, to, 1)).unwrap_err().to_string();
+        assert!(problems.contains(expected), "{problems}");
+    }
+}
+
+#[test]
 fn events_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../scenarios/systems/volundr/system.yaml");
     for (from, to, expected) in [

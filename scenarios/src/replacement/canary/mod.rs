@@ -25,6 +25,7 @@ use kube::api::{Api, DynamicObject};
 use serde_json::{Value, json};
 use shares::Routing;
 use std::collections::BTreeMap;
+use std::fmt::{self, Display};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -138,7 +139,7 @@ impl<'a> Release<'a> {
             Ok(rollout) => rollout,
             Err(late) => {
                 ctx.without_fault();
-                ctx.record(completes.broken(late.finding(None)));
+                ctx.record(unfinished(&completes, &late));
                 return Ok(());
             }
         };
@@ -148,7 +149,7 @@ impl<'a> Release<'a> {
                     ctx.record(completes.held(Finding::AsExpected));
                     ctx.record(self.weights(&rollout).await?);
                 }
-                Err(late) => ctx.record(completes.broken(late.finding(None))),
+                Err(late) => ctx.record(unfinished(&completes, &late)),
             }
             Ok(())
         };
@@ -157,10 +158,10 @@ impl<'a> Release<'a> {
     }
 
     /// Waits until the Rollout's current version is its stable one, and reads the share during every pause.
-    async fn await_complete(&self, within: Duration) -> Result<Value, TimedOut<String>> {
+    async fn await_complete(&self, within: Duration) -> Result<Value, TimedOut<Incomplete>> {
         let is_complete = async || {
-            let rollout = self.follow().await.map_err(|error| error.message)?;
-            incomplete(&rollout).map_or(Ok(rollout), Err)
+            let rollout = self.follow().await.map_err(|error| Incomplete::Unreadable(error.message))?;
+            incomplete(&rollout).map(Incomplete::State).map_or(Ok(rollout), Err)
         };
         self.ctx.poll_until(&format!("the release of {}", self.canary.rollout.value), within, is_complete).await
     }
@@ -200,6 +201,29 @@ impl<'a> Release<'a> {
 
     fn check(&self, name: &str) -> Check {
         self.ctx.check(name, self.canary.promise.as_str()).about(Subject::workload(self.canary.rollout.as_str()))
+    }
+}
+
+/// Why a release is not known to be complete.
+enum Incomplete {
+    /// The state of the Rollout.
+    State(String),
+    /// The error of the API.
+    Unreadable(String),
+}
+
+impl Display for Incomplete {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::State(text) | Self::Unreadable(text)) = self;
+        f.write_str(text)
+    }
+}
+
+/// An API that does not answer says nothing about the release.
+fn unfinished(check: &Check, late: &TimedOut<Incomplete>) -> CheckResult {
+    match late.last_seen {
+        Incomplete::State(_) => check.broken(late.finding(None)),
+        Incomplete::Unreadable(_) => check.unknown(late.finding(None)),
     }
 }
 

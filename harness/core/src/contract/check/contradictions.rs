@@ -28,6 +28,7 @@ pub(super) fn check(findings: &mut Findings<'_>) {
     backups(findings);
     migrations(findings);
     volumes(findings);
+    canaries(findings);
     accepted(findings);
     nodes(findings);
     promises_of_other_overlays(findings);
@@ -108,6 +109,15 @@ fn volumes(findings: &mut Findings<'_>) {
         }
         if entry.claims.is_empty() {
             findings.add(&entry.namespace, "these volumes have no claims");
+        }
+    }
+}
+
+fn canaries(findings: &mut Findings<'_>) {
+    for canary in &findings.contract.canaries {
+        if canary.weights.is_empty() || canary.weights.iter().any(|weight| *weight > 100) {
+            let hint = "list the share at each pause and at the end, such as `[10, 50, 100]`";
+            findings.add_hinted(&canary.rollout, "`weights` needs percentages from 0 to 100", hint);
         }
     }
 }
