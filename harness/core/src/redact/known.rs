@@ -14,8 +14,8 @@ const SHORTEST: usize = 6;
 /// Minimum length for a value to be matched across line breaks. Shorter values would match unrelated adjacent words.
 const SHORTEST_BROKEN: usize = 20;
 
-/// Words that often appear both in Secrets and in logs.
-const COMMON: [&str; 12] = [
+/// Words that often appear both in Secrets and in logs. Replacing one everywhere would show that it is the secret.
+const COMMON: [&str; 14] = [
     "default",
     "password",
     "username",
@@ -28,10 +28,12 @@ const COMMON: [&str; 12] = [
     "development",
     "required",
     "disabled",
+    "postgres",
+    "postgresql",
 ];
 
 /// Common values under secret-like names outside of Secrets: switches, and passwords that are a program's name.
-const COMMON_OUTSIDE: [&str; 20] = [
+const COMMON_OUTSIDE: [&str; 18] = [
     "enabled",
     "optional",
     "internal",
@@ -42,8 +44,6 @@ const COMMON_OUTSIDE: [&str; 20] = [
     "unknown",
     "changeme",
     "example",
-    "postgres",
-    "postgresql",
     "mariadb",
     "mongodb",
     "rabbitmq",

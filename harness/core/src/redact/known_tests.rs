@@ -43,6 +43,13 @@ fn secret_is_redacted_in_every_encoding() {
 }
 
 #[test]
+fn password_that_names_its_program_is_redacted_only_where_it_is_a_password() {
+    let redactor = knowing("postgres");
+    assert_eq!(redactor.text("postgres-0 is ready"), "postgres-0 is ready");
+    assert_eq!(redactor.text("postgres://app:postgres@db/shop"), format!("postgres://app:{REDACTED}@db/shop"));
+}
+
+#[test]
 fn secret_is_redacted_across_line_breaks() {
     let redactor = knowing(LONG);
     let encoded = STANDARD.encode(format!("pre{LONG}"));
