@@ -44,7 +44,7 @@ const LONG: [&str; 4] = ["nats.quorum-loss", "nats.partition", "autoscaler.scale
 const ONLY_LOOK: [&str; 4] = ["security.pods", "security.access", "volumes.promises", "procedures.printed"];
 
 /// Scenarios whose faults need no capability: they only delete or change deployed objects.
-const REPLACE_PODS: [&str; 2] = ["release.restart", "pod.kill"];
+const REPLACE_PODS: [&str; 4] = ["release.restart", "release.rollback", "release.migration", "pod.kill"];
 
 fn main() -> std::process::ExitCode {
     // This program is also the cluster's server, and the agent and the stand-ins in its pods.

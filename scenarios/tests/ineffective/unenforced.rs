@@ -1,6 +1,6 @@
 //! An API client that turns faults into no-ops: each write of a network policy or of a StatefulSet's replicas and each
 //! deletion of a claim becomes a dry run, and a command that wipes a store is replaced by `echo OK`. With `pods_stay`,
-//! pod deletions and workload restarts become dry runs too.
+//! pod deletions, workload restarts and releases become dry runs too.
 
 use gauntlet_cluster::Access;
 use gauntlet_core::Error;
@@ -57,9 +57,10 @@ fn is_without_effect(method: &Method, path: &str) -> bool {
         || (method == Method::DELETE && path.contains("/persistentvolumeclaims/"))
 }
 
-/// Whether pods would be replaced: by deleting one, or by the patch of a restart. Deployments are applied by patches of another type.
+/// Whether pods would be replaced: by deleting one, or by the patch of a restart or a release. Deployments are applied by patches of another type.
 fn replaces_pods(request: &Request<Body>, path: &str) -> bool {
-    let is_merged = request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == "application/merge-patch+json");
+    let is_merged =
+        request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().ends_with(b"merge-patch+json"));
     (request.method() == Method::DELETE && path.contains("/pods/"))
         || (request.method() == Method::PATCH && path.starts_with("/apis/apps/v1/") && is_merged)
 }
