@@ -310,10 +310,10 @@ fn trial(
         let results = results_of(case, &[scenario], Arc::new(provider))?;
         let (verdict, observations) = results.into_values().next().ok_or("the run ended without a verdict")?;
         let mut broken = observations.checks.iter().filter(|result| result.is_broken());
-        // A scenario that gives up before it stops anything is inconclusive too, and has not tried its proof.
+        // A scenario that gives up before it stops or replaces anything is inconclusive too, and has not tried its proof.
         let stops = scenario.info().needs.iter().any(|it| [Capability::StopNode, Capability::StopApi].contains(it));
         if let Verdict::Inconclusive { reasons } = &verdict
-            && stops
+            && (stops || REPLACE_PODS.contains(&scenario.info().name))
             && !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. }))
         {
             return Err(
