@@ -40,7 +40,8 @@ pub fn bound_pods<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<(&
 /// # Errors
 /// A pod could not be deleted.
 pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Situation) -> Result<(), Error> {
-    let mut pods = bound_pods(ctx.deployment(), &ctx.view().snapshot());
+    let before = ctx.view().snapshot();
+    let mut pods = bound_pods(ctx.deployment(), &before);
     let is_promised = !pods.is_empty();
     pods.retain(|(.., pod)| node_of(pod).is_some_and(|node| lost.contains(node)));
     if is_promised && pods.is_empty() {
@@ -52,7 +53,7 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
         ctx.note(format!("force-deleting {}, which has the volume of {claim}", pod.name_any()));
         node_loss::force_delete(ctx.access(), pod).await?;
         let what = format!("the scheduler to decide on the replacement of {}", pod.name_any());
-        let look = |snapshot: &Snapshot| replacement(snapshot, pod, claim, lost);
+        let look = |snapshot: &Snapshot| replacement(&before, snapshot, pod, claim, lost);
         ctx.record(match ctx.view().wait_for(&what, DECIDED_WITHIN, ctx.progress(), look).await {
             Ok(Replacement::KeptByVolume) => check.held(Finding::AsExpected),
             Ok(Replacement::Moved(node)) => check.broken(Finding::Volume { state: VolumeState::Moved { node } }),
@@ -84,10 +85,16 @@ enum Replacement {
     KeptOtherwise(String),
 }
 
-/// The error is the state before a decision.
-fn replacement(snapshot: &Snapshot, old: &Pod, claim: &str, lost: &[String]) -> Result<Replacement, String> {
+/// Pods of `before` are other replicas, and no replacement. The error is the state before a decision.
+fn replacement(
+    before: &Snapshot,
+    snapshot: &Snapshot,
+    old: &Pod,
+    claim: &str,
+    lost: &[String],
+) -> Result<Replacement, String> {
     let is_new = |pod: &&Arc<Pod>| {
-        pod.uid() != old.uid()
+        before.pods.iter().all(|known| known.uid() != pod.uid())
             && pod.owner_references() == old.owner_references()
             && claims_of(pod).any(|it| it == claim)
     };
@@ -120,6 +127,9 @@ mod tests {
     fn only_a_replacement_that_its_volume_keeps_pending_shows_that_the_volume_is_bound() {
         let mut old = Pod::clone(&pod("data", Some("lost"), ""));
         old.metadata.uid = Some("old".to_owned());
+        let mut other_replica = old.clone();
+        other_replica.metadata.uid = Some("other".to_owned());
+        let before = Snapshot { pods: vec![Arc::new(old.clone()), Arc::new(other_replica)], ..Snapshot::default() };
         let conflict = "2 node(s) had volume node affinity conflict";
         for (new, expected) in [
             (pod("data", None, conflict), "Ok(KeptByVolume"),
@@ -128,8 +138,8 @@ mod tests {
             (pod("data", None, "2 Insufficient cpu"), "Ok(KeptOtherwise"),
             (pod("logs", None, conflict), "Err"),
         ] {
-            let snapshot = Snapshot { pods: vec![Arc::new(old.clone()), new], ..Snapshot::default() };
-            let found = format!("{:?}", replacement(&snapshot, &old, "data", &["lost".to_owned()]));
+            let snapshot = Snapshot { pods: [before.pods.clone(), vec![new]].concat(), ..Snapshot::default() };
+            let found = format!("{:?}", replacement(&before, &snapshot, &old, "data", &["lost".to_owned()]));
             assert!(found.starts_with(expected), "{found} in place of {expected}");
         }
     }
