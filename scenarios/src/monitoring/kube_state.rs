@@ -72,9 +72,12 @@ fn is_in(object: &impl ResourceExt, namespaces: &BTreeSet<&str>) -> bool {
     object.namespace().is_some_and(|namespace| namespaces.contains(namespace.as_str()))
 }
 
+/// Whether a signal ended a container, as faults do. Running out of memory is the pod's own failure.
 fn was_killed(pod: &Pod) -> bool {
     let containers = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
-    containers.filter_map(|it| it.state.as_ref()?.terminated.as_ref()).any(|ended| ended.exit_code > 128)
+    containers
+        .filter_map(|it| it.state.as_ref()?.terminated.as_ref())
+        .any(|ended| ended.exit_code > 128 && ended.reason.as_deref() != Some("OOMKilled"))
 }
 
 /// The supported `wanted` metrics for objects in these namespaces, in Prometheus text format. Pods that have neither
@@ -128,6 +131,17 @@ mod tests {
         ] {
             let text = metrics(&snapshot(), &["shop"].into(), &[metric].into());
             assert_eq!(text.lines().map(|line| &line[metric.len()..]).collect::<Vec<_>>(), expected, "{metric}");
+        }
+    }
+
+    #[test]
+    fn a_pod_that_fails_by_itself_was_not_killed() {
+        for (code, reason, expected) in [(137, "Error", true), (137, "OOMKilled", false), (1, "Error", false)] {
+            let state = json!({"terminated": {"exitCode": code, "reason": reason}});
+            let status =
+                json!({"name": "job", "image": "i", "imageID": "", "ready": false, "restartCount": 0, "state": state});
+            let pod = from_value(json!({"status": {"containerStatuses": [status]}})).unwrap();
+            assert_eq!(was_killed(&pod), expected, "{code} {reason}");
         }
     }
 
