@@ -104,6 +104,14 @@ pub const UPGRADES: Expectation = Expectation {
     page: "concepts/workloads/controllers/deployment/#updating-a-deployment",
 };
 
+pub const MIGRATES: Expectation = Expectation {
+    id: "kubernetes.completes-migrations",
+    says: "A database migration that was interrupted is completed by another run",
+    reason: "The pod of a migration can be lost at any step, and a half-migrated database blocks every later release",
+    reference: "Kubernetes documentation, Jobs, Handling Pod and container failures",
+    page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
+};
+
 pub const REPLACES: Expectation = Expectation {
     id: "kubernetes.replaces-pods",
     says: "A pod that is lost is replaced",
@@ -169,7 +177,7 @@ pub const SPREADS: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 19] = [
+pub const ALL: [Expectation; 20] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -182,6 +190,7 @@ pub const ALL: [Expectation; 19] = [
     RESTARTS,
     ROLLS_BACK,
     UPGRADES,
+    MIGRATES,
     REPLACES,
     KEEPS_DATA,
     BACKS_UP,

@@ -64,7 +64,7 @@ impl Scenario for ReleaseMigration {
             return Writers::conclude(writers, None).await;
         };
         let situation = Situation::MigrationInterrupted;
-        let check = ctx.check(names::STEADY_STATE, expectation::REPLACES.id).when(situation.clone());
+        let check = ctx.check(names::STEADY_STATE, expectation::MIGRATES.id).when(situation.clone());
         let is_steady = ctx.check_steady_state(&check, within).await;
         let histories = fleet.finish_after_recovery(is_steady).await?;
         let window = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
@@ -75,7 +75,7 @@ impl Scenario for ReleaseMigration {
 
 /// Checks that a rerun completes the killed migration.
 async fn check_completed(ctx: &ScenarioContext, workload: &str, migration: &DatabaseMigration, within: Duration) {
-    let check = ctx.check(names::MIGRATION_COMPLETES, expectation::REPLACES.id).about(Subject::workload(workload));
+    let check = ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id).about(Subject::workload(workload));
     let end = |snapshot: &Snapshot| migration.end(snapshot);
     let ended = ctx.view().wait_for("another run to complete the migration", within, ctx.progress(), end).await;
     ctx.record(match ended {

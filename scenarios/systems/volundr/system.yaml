@@ -43,6 +43,7 @@ promises:
   - id: database.migrations
     says: An init container applies the migrations of the database
     reference: volundr.md, Required
+    expectations: [kubernetes.completes-migrations]
     enforcedBy: volundr-migrations
   - id: identity
     says: EnvoyHeaderIdentityAdapter identifies users

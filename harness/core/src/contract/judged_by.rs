@@ -154,6 +154,7 @@ fn judge_of_expectation(id: &str) -> Option<&'static str> {
         (expectation::RESTARTS, "release.restart"),
         (expectation::ROLLS_BACK, "release.rollback"),
         (expectation::UPGRADES, "release.upgrade"),
+        (expectation::MIGRATES, "release.migration"),
         (expectation::REPLACES, "pod.kill"),
         (expectation::KEEPS_DATA, "node.loss"),
         (expectation::BACKS_UP, "backup.postgres"),

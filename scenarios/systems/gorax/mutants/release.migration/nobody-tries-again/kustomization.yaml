@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: nobody-tries-again
   annotations:
-    gauntlet.test/breaks: kubernetes.replaces-pods
+    gauntlet.test/breaks: migrations
     gauntlet.test/check: release.migration/migration-completes
 resources:
   - ../../../deploy/production

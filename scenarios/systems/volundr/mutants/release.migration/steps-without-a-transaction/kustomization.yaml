@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: steps-without-a-transaction
   annotations:
-    gauntlet.test/breaks: kubernetes.replaces-pods
+    gauntlet.test/breaks: database.migrations
     gauntlet.test/check: release.migration/migration-completes
 resources:
   - ../../../deploy/production
