@@ -47,7 +47,7 @@ promises:
     reference: gorax.md, Environments, Production
     overlays: [production]
   - id: scaling.development
-    says: Autoscalers of development scale down to one pod
+    says: Autoscalers of development are minimal, and scale down to one pod
     reference: gorax.md, Environments, Development
     overlays: [development]
   - id: scaling.staging
@@ -79,7 +79,6 @@ promises:
     says: API and workers answer /health/live as long as they run
     reference: gorax.md, Monitoring and Observability, Health Checks
     enforcedBy: gorax/api
-    overlays: [production]
   - id: metrics
     says: API and workers have metrics for Prometheus at /metrics
     reference: gorax.md, Monitoring and Observability, Metrics
@@ -488,6 +487,11 @@ objects:
     ifSet: {spec: {minReplicas: 1}}
     promise: scaling.development
     overlays: [development]
+  # The maxima of staging and production are not minimal.
+  - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 6}}, promise: scaling.development, overlays: [development]}
+  - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 10}}, promise: scaling.development, overlays: [development]}
+  - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 20}}, promise: scaling.development, overlays: [development]}
+  - {kind: HorizontalPodAutoscaler, namespace: gorax-dev, lacks: {spec: {maxReplicas: 30}}, promise: scaling.development, overlays: [development]}
   - kind: Ingress
     name: prod-gorax-ingress
     namespace: gorax-prod
@@ -555,6 +559,10 @@ objects:
             volumes: [{name: config, configMap: {name: "*-gorax-config"}}]
             containers: [{volumeMounts: [{name: config}]}]
     promise: settings
+  - kind: Deployment
+    has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /health/live}}}]}}}}
+    promise: liveness
+    overlays: [development, staging, printed]
   - kind: Deployment
     namespace: gorax-prod
     has: {spec: {template: {spec: {serviceAccountName: prod-gorax}}}}
@@ -729,14 +737,17 @@ autoscalers:
   - {workload: prod-gorax-worker, min: 3, max: 30, cpuPercent: 75, memoryPercent: 85, promise: scaling.production, overlays: [production]}
 
 # A domain of its own for the API and one for webhooks, both of which the API service takes in. The overview has CORS, and a
-# rate limit without a value.
+# rate limit without a value. The guide's settings list allowed origins, so the ingress must not allow all (finding 26).
 ingresses:
   - name: dev-gorax-ingress
     host: api.dev.gorax.io
     tls: dev-gorax-tls
     routes:
       - {path: /, workload: dev-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: &cors-and-rate-limit
+      nginx.ingress.kubernetes.io/enable-cors: "true"
+      nginx.ingress.kubernetes.io/cors-allow-origin: "http*"
+      nginx.ingress.kubernetes.io/limit-rps: "*"
     promise: ingress
     overlays: [development]
   - name: dev-gorax-ingress
@@ -744,7 +755,7 @@ ingresses:
     tls: dev-gorax-tls
     routes:
       - {path: /, workload: dev-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: *cors-and-rate-limit
     promise: ingress
     overlays: [development]
   - name: staging-gorax-ingress
@@ -752,7 +763,7 @@ ingresses:
     tls: staging-gorax-tls
     routes:
       - {path: /, workload: staging-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: *cors-and-rate-limit
     promise: ingress
     overlays: [staging]
   - name: staging-gorax-ingress
@@ -760,7 +771,7 @@ ingresses:
     tls: staging-gorax-tls
     routes:
       - {path: /, workload: staging-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: *cors-and-rate-limit
     promise: ingress
     overlays: [staging]
   - name: prod-gorax-ingress
@@ -768,7 +779,7 @@ ingresses:
     tls: prod-gorax-tls
     routes:
       - {path: /, workload: prod-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: *cors-and-rate-limit
     promise: ingress
     overlays: [production]
   - name: prod-gorax-ingress
@@ -776,7 +787,7 @@ ingresses:
     tls: prod-gorax-tls
     routes:
       - {path: /, workload: prod-gorax-api, port: 8080}
-    annotations: {nginx.ingress.kubernetes.io/enable-cors: "true", nginx.ingress.kubernetes.io/limit-rps: "*"}
+    annotations: *cors-and-rate-limit
     promise: ingress
     overlays: [production]
 

@@ -620,6 +620,7 @@
   "metadata": {
     "annotations": {
       "cert-manager.io/cluster-issuer": "letsencrypt",
+      "nginx.ingress.kubernetes.io/cors-allow-origin": "https://staging.gorax.io",
       "nginx.ingress.kubernetes.io/enable-cors": "true",
       "nginx.ingress.kubernetes.io/limit-rps": "50"
     },

@@ -13,6 +13,6 @@ patches:
       kind: Ingress
       name: prod-gorax-ingress
     patch: |
-      - op: add
+      - op: replace
         path: /metadata/annotations/nginx.ingress.kubernetes.io~1cors-allow-origin
         value: https://gorax.io/

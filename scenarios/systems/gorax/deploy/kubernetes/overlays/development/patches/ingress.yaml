@@ -7,3 +7,6 @@
 - op: replace
   path: /spec/rules/1/host
   value: webhooks.dev.gorax.io
+- op: replace
+  path: /metadata/annotations/nginx.ingress.kubernetes.io~1cors-allow-origin
+  value: http://localhost:3000

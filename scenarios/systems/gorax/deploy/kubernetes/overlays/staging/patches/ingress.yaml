@@ -7,3 +7,6 @@
 - op: replace
   path: /spec/rules/1/host
   value: webhooks.staging.gorax.io
+- op: replace
+  path: /metadata/annotations/nginx.ingress.kubernetes.io~1cors-allow-origin
+  value: https://staging.gorax.io
