@@ -9,7 +9,7 @@ overlays:
     path: deploy/production
     rendered: rendered/production.yaml
     default: true
-  # Production to the letter: here the findings can be seen.
+  # Production to the letter, except for the LimitRange, which the API refuses: here the findings can be seen.
   printed:
     path: deploy/printed
     rendered: rendered/printed.yaml
@@ -521,6 +521,12 @@ canaries:
 
 # Assertions that fit no other table.
 objects:
+  # What the ServiceMonitor needs of the Service of each agent.
+  - kind: Service
+    namespace: kosmos-core
+    has: {metadata: {labels: {app.kubernetes.io/part-of: kosmos}}, spec: {ports: [{name: metrics}]}}
+    promise: monitoring
+    overlays: [production, printed]
   - kind: StatefulSet
     name: nats
     namespace: kosmos-db
@@ -811,7 +817,7 @@ autoscalers:
 
 monitoring:
   from: prometheus
-  # One ServiceMonitor finds all agents by a label of their Services; Zeus stands for them.
+  # One ServiceMonitor finds all agents by a label of their Services; Zeus is scraped, and `objects` covers the others.
   targets:
     - {name: kosmos-agents, workload: zeus-orchestrator, portName: metrics, port: 8000, path: /metrics, interval: 30s}
   # The document has metrics, thresholds and severities; the names were chosen here.
