@@ -13,3 +13,13 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name
         value: gorax-secrets
+  # The guide applies the Job without kustomize, which would add the prefix as long as the Secret's template exists. Without the
+  # template, the Deployments need the full name.
+  - target: {kind: Secret, name: prod-gorax-secrets}
+    patch: |
+      {apiVersion: v1, kind: Secret, metadata: {name: prod-gorax-secrets}, $patch: delete}
+  - target: {kind: Deployment}
+    patch: |
+      - {op: replace, path: /spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name, value: prod-gorax-secrets}
+      - {op: replace, path: /spec/template/spec/containers/0/env/1/valueFrom/secretKeyRef/name, value: prod-gorax-secrets}
+      - {op: replace, path: /spec/template/spec/containers/0/env/2/valueFrom/secretKeyRef/name, value: prod-gorax-secrets}
