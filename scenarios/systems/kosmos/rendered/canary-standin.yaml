@@ -1866,6 +1866,23 @@
 }
 ---
 {
+  "apiVersion": "policy/v1",
+  "kind": "PodDisruptionBudget",
+  "metadata": {
+    "name": "zeus-orchestrator",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "minAvailable": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "zeus-orchestrator"
+      }
+    }
+  }
+}
+---
+{
   "apiVersion": "argoproj.io/v1alpha1",
   "kind": "Rollout",
   "metadata": {

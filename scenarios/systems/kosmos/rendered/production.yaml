@@ -1742,6 +1742,23 @@
 }
 ---
 {
+  "apiVersion": "policy/v1",
+  "kind": "PodDisruptionBudget",
+  "metadata": {
+    "name": "zeus-orchestrator",
+    "namespace": "kosmos-core"
+  },
+  "spec": {
+    "minAvailable": 1,
+    "selector": {
+      "matchLabels": {
+        "app": "zeus-orchestrator"
+      }
+    }
+  }
+}
+---
+{
   "apiVersion": "autoscaling/v2",
   "kind": "HorizontalPodAutoscaler",
   "metadata": {

@@ -8,4 +8,9 @@ metadata:
     gauntlet.test/check: drain.nodes/drain-completes
 resources:
   - ../../../deploy/production
-  - budget.yaml
+patches:
+  - target: {kind: PodDisruptionBudget, name: zeus-orchestrator}
+    patch: |
+      - op: replace
+        path: /spec/minAvailable
+        value: 67%

@@ -1,4 +1,4 @@
-# Zeus runs on the node of PostgreSQL, for speed: draining that node stops all three pods at once.
+# Zeus runs on the node of PostgreSQL, for speed, and has no budget (finding 17): draining that node stops all three pods at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -8,6 +8,9 @@ metadata:
 resources:
   - ../../../deploy/production
 patches:
+  - target: {kind: PodDisruptionBudget, name: zeus-orchestrator}
+    patch: |
+      {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: zeus-orchestrator}, $patch: delete}
   - target:
       kind: Deployment
       name: zeus-orchestrator

@@ -8,4 +8,9 @@ metadata:
     gauntlet.test/check: procedures.printed/command-works
 resources:
   - ../../../deploy/production
-  - budget.yaml
+patches:
+  - target: {kind: PodDisruptionBudget, name: zeus-orchestrator}
+    patch: |
+      - op: replace
+        path: /spec
+        value: {maxUnavailable: 0, selector: {}}
