@@ -74,7 +74,7 @@ fn main() -> std::process::ExitCode {
     let capacity = Arc::new(Capacity {
         processors: Semaphore::new(clusters_at_once(true).min(threads)),
         threads: Semaphore::new(threads),
-        further: further.min(threads.saturating_sub(1)),
+        threads_of_busy_part: (2 + further).min(threads),
         started: watch::Sender::new(0),
     });
     let mut selected = 0;
@@ -147,21 +147,21 @@ fn parts_are_complete() -> Result<(), Failed> {
 struct Capacity {
     processors: Semaphore,
     threads: Semaphore,
-    /// How many of the threads exceed the processors.
-    further: usize,
+    /// How many threads a part takes that needs a processor: those of two processors, and the further one.
+    threads_of_busy_part: usize,
     /// How many parts have started.
     started: watch::Sender<usize>,
 }
 
 impl Capacity {
-    /// A part that needs a processor also takes the further threads: beside two other clusters on two processors, its
-    /// failovers miss their deadlines.
+    /// On two processors, a part that needs a processor runs alone: if they are slow, its failovers miss their deadlines
+    /// beside any other cluster.
     ///
     /// A part starts after the `earlier` parts that were selected before it. Otherwise shorter parts can overtake the
     /// longest one, and a thread stays unused while it waits.
     async fn reserve(&self, part: &Part, earlier: usize) -> Result<[SemaphorePermit<'_>; 2], Failed> {
         self.started.subscribe().wait_for(|started| *started >= earlier).await?;
-        let (processors, threads) = if part.needs_a_processor() { (1, 1 + self.further) } else { (0, 1) };
+        let (processors, threads) = if part.needs_a_processor() { (1, self.threads_of_busy_part) } else { (0, 1) };
         let permits =
             [self.processors.acquire_many(processors).await?, self.threads.acquire_many(threads.try_into()?).await?];
         self.started.send_modify(|started| *started += 1);
