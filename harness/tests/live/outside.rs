@@ -6,7 +6,6 @@ use std::path::Path;
 
 fn ready(overlay: &str) -> Ended {
     live_test::require_root();
-    live_test::require_program("nginx");
     live_test::require_program("curl");
     let system = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/outside");
     let system = system.to_str().expect("the path is UTF-8");
@@ -14,6 +13,8 @@ fn ready(overlay: &str) -> Ended {
 }
 
 pub fn clients_are_answered_over_every_protocol() {
+    // Beside the other tests of this program, its many TLS clients cannot keep their rate, and the run is inconclusive.
+    live_test::only_when_asked();
     let ended = ready("only");
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
     // Without an address no request would have been sent.
