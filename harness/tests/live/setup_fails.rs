@@ -1,6 +1,7 @@
 //! Setups that cannot succeed: one clear error, the right exit code, a report with the error, and nothing left behind.
 
 use crate::support::{self, Ended, Place};
+use gauntlet_cluster::host;
 use std::path::Path;
 
 fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
@@ -33,8 +34,8 @@ fn append(file: &Path, text: &str) {
 pub fn an_overlay_that_does_not_render_is_invalid_input() {
     live_test::require_root();
     let place = Place::new();
-    let system = place.system(|text| text);
-    append(&system.join("deploy/k8s/production/kustomization.yaml"), "  - name: ]\n");
+    let system = place.copy_of("guestbook");
+    append(&system.join("deploy/production/kustomization.yaml"), "  - name: ]\n");
     let ended = run(&place, &system);
     assert_failed(&place, &ended, 2, &["does not render"]);
     assert_reported(&place, "<error", &["does not render"]);
@@ -43,26 +44,26 @@ pub fn an_overlay_that_does_not_render_is_invalid_input() {
 pub fn a_deployment_with_a_manifest_that_the_api_refuses_has_failed() {
     live_test::require_root();
     let place = Place::new();
-    let system = place.system(|text| text);
+    let system = place.copy_of("guestbook");
     let broken =
         "\n---\napiVersion: v1\nkind: Service\nmetadata:\n  name: broken\nspec:\n  ports:\n    - port: 99999\n";
-    append(&system.join("deploy/k8s/base.yaml"), broken);
+    append(&system.join("deploy/tutorial/frontend.yaml"), broken);
     let ended = run(&place, &system);
-    let says = ["the API accepts every object", "Service cordum/broken", "99999"];
+    let says = ["the API accepts every object", "Service guestbook/broken", "99999"];
     assert_failed(&place, &ended, 1, &says);
-    assert_reported(&place, "<failure", &["Service cordum/broken"]);
+    assert_reported(&place, "<failure", &["Service guestbook/broken"]);
 }
 
 pub fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
     live_test::require_root();
     let place = Place::new();
-    let system = place.system(|text| text);
-    let base = system.join("deploy/k8s/base.yaml");
-    let text = std::fs::read_to_string(&base).expect("the base is there");
-    std::fs::write(&base, text.replace("image: cordum-dashboard:latest", "image: missing-image:latest")).unwrap();
+    let system = place.copy_of("guestbook");
+    let frontend = system.join("deploy/tutorial/frontend.yaml");
+    let text = std::fs::read_to_string(&frontend).expect("the manifest is there");
+    std::fs::write(&frontend, text.replace("/gb-frontend:", "/missing-image:")).unwrap();
     let system = system.to_str().expect("a temporary path is text");
     let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.ready"]);
-    let says = ["cannot run the image missing-image:latest", "cordum-dashboard does not start", "--cluster kind"];
+    let says = ["cannot run the image", "/missing-image:", "frontend does not start", "--cluster kind"];
     assert_failed(&place, &ended, 3, &says);
     assert_reported(&place, "<error", &["cannot run the image"]);
 }
@@ -76,19 +77,23 @@ pub fn a_port_in_use_is_invalid_input() {
     assert_failed(&place, &ended, 2, &[&format!("port {port}"), "hint:"]);
 }
 
-pub fn a_user_without_subordinate_ids_gets_a_hint() {
-    live_test::require_root();
+#[tokio::main(flavor = "current_thread")]
+pub async fn a_user_without_subordinate_ids_gets_a_hint() {
     use std::os::unix::fs::PermissionsExt;
     use std::os::unix::process::CommandExt;
-    live_test::require_program("newuidmap");
+    live_test::require_root();
+    // A missing program would be reported first.
+    let needed = [&host::programs::CLUSTER[..], &host::programs::OF_USERS].concat();
+    host::ensure_programs(&needed, false).await.expect("what users need can be installed");
     let place = Place::new();
     std::fs::set_permissions(place.folder.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");
     // Other users may have no access to the build folder.
     let program = place.path("gauntlet");
     live_test::ordinary_user::copy_program(env!("CARGO_BIN_EXE_gauntlet").as_ref(), &program).expect("a copy");
-    let bundled = place.system(|text| text);
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: tool}, spec: {containers: [{name: tool, image: busybox}]}}";
+    std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
     let mut command = std::process::Command::new(program);
-    command.args(["run", "--system"]).arg(bundled).current_dir(place.folder.path()).uid(65534).gid(65534);
+    command.args(["run", "pod.yaml"]).current_dir(place.folder.path()).uid(65534).gid(65534);
     command.env("GAUNTLET_STATE_DIR", place.path("state"));
     let ended = support::ended(command.output().expect("the program starts"));
     assert_failed(&place, &ended, 2, &["cannot have an embedded cluster", "hint: run it as root"]);

@@ -46,11 +46,17 @@ impl Place {
         ended(self.command(arguments).output().expect("the program starts"))
     }
 
-    /// Copies the bundled system here and changes its contract.
-    pub fn system(&self, change: impl Fn(String) -> String) -> PathBuf {
-        let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/systems/cordum");
+    /// Copies a bundled system here.
+    pub fn copy_of(&self, system: &str) -> PathBuf {
+        let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/systems").join(system);
         let copy = self.path("system");
         copy_folder(&bundled, &copy);
+        copy
+    }
+
+    /// Copies Cordum here and changes its contract.
+    pub fn system(&self, change: impl Fn(String) -> String) -> PathBuf {
+        let copy = self.copy_of("cordum");
         let file = copy.join("system.yaml");
         let text = std::fs::read_to_string(&file).expect("the contract is there");
         std::fs::write(&file, change(text)).expect("the contract can be written");

@@ -27,7 +27,7 @@ impl Program {
 }
 
 /// Programs that every embedded cluster needs.
-const CLUSTER: [Program; 2] = [Program::new("runc", "runc"), Program::new("nft", "nftables")];
+pub const CLUSTER: [Program; 2] = [Program::new("runc", "runc"), Program::new("nft", "nftables")];
 
 /// Additional programs for an embedded cluster started by a non-root user.
 pub const OF_USERS: [Program; 1] = [Program::new("newuidmap", "uidmap")];
