@@ -1,7 +1,7 @@
 //! Every scenario as a test, from the same registry as the command line: it passes on the bundled systems, fails on
 //! each mutant that it exists to catch, and is inconclusive when its fault is made ineffective.
 //!
-//! Without a filter and `--include-ignored` each healthy system gets its short part of [`parts`]. All parts are selected by
+//! Without a filter and `--include-ignored` only the short ones of [`parts`] run. All parts are selected by
 //! `--include-ignored parts::`. Every other test is a run of one scenario.
 
 mod ineffective;
@@ -56,10 +56,12 @@ fn main() -> std::process::ExitCode {
     let mut arguments = Arguments::from_args();
     let asked_for_all = arguments.include_ignored || arguments.ignored;
     let is_filtered = arguments.filter.is_some();
-    // Short parts of most systems mostly wait, so one more of them runs than there are processors.
-    let further = usize::from(!asked_for_all && !is_filtered);
+    // Short parts of most systems mostly wait, so two more of them run than there are processors.
+    let further = if asked_for_all || is_filtered { 0 } else { 2 };
     let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
-    let unable = prepare().err().map(|error| error.to_string());
+    let unable = prepare(|system| asked_for_all || is_filtered || parts::has_short_part(system))
+        .err()
+        .map(|error| error.to_string());
     if let Some(reason) = &unable {
         eprintln!("SKIPPED: no scenario can run on this machine: {reason}");
         if std::env::var_os(live_test::REQUIRE_ALL).is_some() {
@@ -74,7 +76,7 @@ fn main() -> std::process::ExitCode {
     let capacity = Arc::new(Capacity {
         processors: Semaphore::new(clusters_at_once(true).min(threads)),
         threads: Semaphore::new(threads),
-        threads_of_busy_part: (2 + further).min(threads),
+        threads_of_busy_part: threads.min(2),
         started: watch::Sender::new(0),
     });
     let mut selected = 0;
@@ -133,13 +135,11 @@ fn parts_are_complete() -> Result<(), Failed> {
         for scenario in scenarios_of(part)? {
             scenarios.remove(scenario.info().name);
         }
-        systems.retain(|system| !(part.is_short() && system == part.system));
+        systems.retain(|system| system != part.system);
     }
     match scenarios.is_empty() && systems.is_empty() {
         true => Ok(()),
-        false => {
-            Err(format!("add to scenarios/tests/parts/mod.rs: {scenarios:?}, and short parts of {systems:?}").into())
-        }
+        false => Err(format!("add to scenarios/tests/parts/mod.rs: {scenarios:?}, and parts of {systems:?}").into()),
     }
 }
 
@@ -147,7 +147,7 @@ fn parts_are_complete() -> Result<(), Failed> {
 struct Capacity {
     processors: Semaphore,
     threads: Semaphore,
-    /// How many threads a part takes that needs a processor: those of two processors, and the further one.
+    /// How many threads a part takes that needs a processor: those of two processors.
     threads_of_busy_part: usize,
     /// How many parts have started.
     started: watch::Sender<usize>,
@@ -155,7 +155,7 @@ struct Capacity {
 
 impl Capacity {
     /// On two processors, a part that needs a processor runs alone: if they are slow, its failovers miss their deadlines
-    /// beside any other cluster.
+    /// beside any other cluster. Its short part has no failover, and runs beside the parts on the further threads.
     ///
     /// A part starts after the `earlier` parts that were selected before it. Otherwise shorter parts can overtake the
     /// longest one, and a thread stays unused while it waits.
@@ -197,10 +197,10 @@ fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
     deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[]).is_some())
 }
 
-/// Installs what the bundled systems need and this machine lacks, as `gauntlet run` does.
-fn prepare() -> Result<(), Error> {
+/// Installs what the bundled systems that may be started need and this machine lacks, as `gauntlet run` does.
+fn prepare(may_start: impl Fn(&str) -> bool) -> Result<(), Error> {
     let runtime = tokio::runtime::Runtime::new().with_context(|| "cannot start".to_owned())?;
-    for system in systems::names()? {
+    for system in systems::names()?.into_iter().filter(|system| may_start(system)) {
         let found = systems::load(&system)?;
         let overlay = found.contract.deployment(None).map(|deployment| deployment.overlay_name.to_owned());
         let system = System::new(found.contract, found.folder, overlay.unwrap_or_default(), None);

@@ -1,7 +1,8 @@
 //! Which scenarios run together on which healthy system: one after the other on the same clusters, as people run them.
 //!
-//! Every system has a short part, which `cargo test` runs: all of them together take about five minutes on two processors. The other
-//! parts run every night, so that each scenario is in a part. Parts begin in the order of this table, the longest first.
+//! `cargo test` runs the short parts, which together take about three minutes on two processors. The other parts run every
+//! night. Each scenario and each system is in a part. Parts begin in the order of this table: the longest first, except
+//! that only parts with little load start beside Cordum's.
 
 /// One run of several scenarios on one overlay of a system.
 pub struct Part {
@@ -27,23 +28,25 @@ impl Part {
     }
 }
 
+/// Whether `cargo test` starts this system.
+pub fn has_short_part(system: &str) -> bool {
+    ALL.iter().any(|part| part.is_short() && part.system == system)
+}
+
 const fn part(system: &'static str, name: &'static str, scenarios: &'static [&'static str]) -> Part {
     Part { system, overlay: None, name, scenarios }
 }
 
 pub const ALL: &[Part] = &[
-    part("cordum", SHORT, &["security.pods", "security.access", "security.tls", "redis.failover"]),
-    part("gorax", SHORT, &["ingress.routes", "postgres.restart", "backup.postgres"]),
+    part("cordum", SHORT, &["security.pods", "security.access", "security.tls"]),
     part("guestbook", SHORT, &["drain.nodes"]),
-    part("volundr", SHORT, &["security.tokens", "sse.streams"]),
     part("nexus", SHORT, &["network.matrix"]),
-    part("ledger", SHORT, &[]),
+    part("gorax", SHORT, &["ingress.routes", "postgres.restart"]),
+    part("volundr", SHORT, &["security.tokens"]),
     part("kosmos", SHORT, &[]),
-    part("kosmos-control-plane", SHORT, &[]),
-    part("voting", SHORT, &[]),
-    part("cordum", "network", &["network.matrix", "nats.peer-loss", "backup.redis"]),
+    part("cordum", "network", &["network.matrix", "redis.failover", "nats.peer-loss", "backup.redis"]),
     part("gorax", "pods", &["monitoring.scrape", "postgres.connections", "worker.loss", "release.restart", "pod.kill"]),
-    part("volundr", "volumes", &["volumes.promises"]),
+    part("volundr", "sessions", &["volumes.promises", "sse.streams"]),
     part("cordum", "stores", &["drain.quorum", "nats.quorum-loss", "nats.partition", "backup.nats", "backup.faulty"]),
     part(
         "gorax",
@@ -56,8 +59,10 @@ pub const ALL: &[Part] = &[
         "releases",
         &["release.rollback", "release.migration", "procedures.printed", "troubleshooting.symptoms", "release.upgrade"],
     ),
+    part("gorax", "backup", &["backup.postgres"]),
     part("cordum", "migration", &["release.migrate"]),
     part("kosmos-control-plane", "etcd", &["etcd.member-loss", "backup.etcd"]),
     part("ledger", "failover", &["postgres.failover", "postgres.node-failover"]),
     Part { overlay: Some("canary-standin"), ..part("kosmos", "canary", &["release.canary"]) },
+    part("voting", "ready", &["deployment.ready"]),
 ];
