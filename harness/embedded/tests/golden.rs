@@ -19,8 +19,8 @@ use tokio::sync::Mutex;
 
 /// The recordings mostly wait; more of them at once than there are cores.
 const AT_ONCE: usize = 6;
-/// This recording waits for the minutes of a schedule.
-const SLOW: &str = "cronjob-firing";
+/// Recordings that run only nightly: one waits for the minutes of a schedule, the other is long and must run alone.
+const SLOW: [&str; 2] = ["cronjob-firing", "scheduling-taints"];
 const NODES: u8 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -80,7 +80,7 @@ fn stage() -> Result<(Arc<Stage>, Vec<Trial>), Failed> {
     let trials = ordered.into_iter().map(|(exclusive, file)| {
         let stage = stage.clone();
         live_test::trial(stem(&file), move || {
-            if stem(&file) == SLOW {
+            if SLOW.contains(&stem(&file).as_str()) {
                 live_test::only_when_asked();
             }
             live_test::require_root();

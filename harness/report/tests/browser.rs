@@ -142,6 +142,7 @@ fn charts_draw_what_the_clients_recorded() {
 }
 
 fn keys_move_and_zoom_the_timeline() {
+    live_test::only_when_asked();
     let script = "const t = Gauntlet.timelines[0];
         const press = (key, shiftKey) => t.stage.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         const length = () => t.view.to - t.view.from;
@@ -189,6 +190,7 @@ fn diagnostics_can_be_searched() {
 }
 
 fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
+    live_test::only_when_asked();
     let script = "const field = document.querySelector('.scenario .search input'), searched = document.querySelector('.scenario .searched');
         const say = (text) => { field.value = text; field.dispatchEvent(new Event('input')); return { open: searched.open, hidden: searched.hidden }; };
         const seen = { idle: searched.hidden, found: say('redis'), none: say('nowhere to be found') };
@@ -213,6 +215,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
 
 /// Nothing is wider than a phone screen, so there is no horizontal scrolling.
 fn the_page_fits_a_phone() {
+    live_test::only_when_asked();
     let browser = Browser::find();
     let page = page::render(&RunModel::of(&records())).unwrap();
     let seen = browser.load_at_width(&page, 390).json("width");

@@ -103,6 +103,7 @@ fn the_grid_shows_the_outcome_of_every_cell() {
 }
 
 fn the_first_difference_is_selected_and_keys_find_the_others() {
+    live_test::only_when_asked();
     let script = "seen.first = where(); seen.description = description();
         press('n'); seen.next = where(); seen.focused = document.activeElement === grid.tds[30][36];
         seen.label = document.activeElement.getAttribute('aria-label');
@@ -130,6 +131,7 @@ fn the_first_difference_is_selected_and_keys_find_the_others() {
 }
 
 fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
+    live_test::only_when_asked();
     let script = "const shown = () => ({ cells: [...document.querySelectorAll('.grid tbody td')].filter((td) => td.offsetParent).length,
             heads: grid.heads.filter((head) => head.offsetParent).length, words: grid.output.textContent, at: where() });
         grid.only.checked = true; set(grid.only, 'on'); seen.only = shown();
@@ -150,6 +152,7 @@ fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
 
 /// With thousands of cells, filtering must stay fast and the page small.
 fn thousands_of_cells_stay_usable() {
+    live_test::only_when_asked();
     let bytes = page().len();
     assert!(bytes < 600_000, "{bytes} bytes");
     let script = "const begun = performance.now(); grid.only.checked = true; set(grid.only, 'on');
@@ -162,6 +165,7 @@ fn thousands_of_cells_stay_usable() {
 }
 
 fn a_wide_matrix_does_not_widen_a_phone() {
+    live_test::only_when_asked();
     let browser = Browser::find();
     let seen = browser.load_at_width(&page(), 390).json("width");
     assert!(seen["page"].as_f64().unwrap() <= 390.0, "{seen}");

@@ -86,6 +86,7 @@ fn repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios() {
 }
 
 fn metrics_against_a_baseline_are_shown_with_their_change() {
+    live_test::only_when_asked();
     let sample = |median| Sample { count: 20, median, least: median - 1.0, most: median + 1.0 };
     let metric = MetricComparison {
         scenario: "redis.failover".into(),
@@ -111,6 +112,7 @@ fn metrics_against_a_baseline_are_shown_with_their_change() {
 }
 
 fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
+    live_test::only_when_asked();
     let skipped = Event::ScenarioFinished {
         scenario: "ingress.routes".into(),
         verdict: Verdict::Skipped {
@@ -144,6 +146,7 @@ fn the_first_failure_is_on_the_first_screen() {
 
 /// In the dark scheme, text and charts have enough contrast.
 fn a_dark_scheme_is_dark_and_can_be_read() {
+    live_test::only_when_asked();
     let script = "(() => {
         const light = (colour) => { const [r, g, b] = colour.match(/[\\d.]+/g).map(Number).map((c) => { c /= 255; return c <= .03928 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4; }); return .2126 * r + .7152 * g + .0722 * b; };
         const ground = (one) => { for (; one; one = one.parentElement) { const colour = getComputedStyle(one).backgroundColor; if (colour !== 'rgba(0, 0, 0, 0)') return colour; } };

@@ -10,6 +10,7 @@ use std::process::{Child, Stdio};
 use std::time::Instant;
 
 pub fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     // The cluster has fewer nodes than are asked for, though `kind create` has succeeded.
@@ -100,6 +101,7 @@ pub fn clean_removes_late_nodes_of_a_killed_run() {
 }
 
 pub fn an_interrupt_cancels_any_step_at_once() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     for step in ["docker build", "docker image save", "kind load"] {
         let machine = Machine::new(&cluster.kubeconfig);

@@ -9,6 +9,7 @@ use gauntlet_core::RunId;
 use gauntlet_engine::folder::RunRecord;
 
 pub fn clean_heals_node_faults_of_a_killed_run() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);

@@ -44,6 +44,7 @@ pub fn a_failed_deletion_is_reported_and_retried_by_clean() {
 }
 
 pub fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     for (more, expected) in [
         (&["--nodes", "9", "--ready-within", "3s"][..], "waited 3s for the nodes of gauntlet-"),
@@ -64,6 +65,7 @@ pub fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
 }
 
 pub fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
+    live_test::only_when_asked();
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete")]);
     assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);

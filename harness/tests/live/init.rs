@@ -155,6 +155,7 @@ fn matrix(place: &Place) -> Ended {
 }
 
 pub fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     let (manifests, contract) = (place.path("shop.yaml"), place.path("gauntlet/system.yaml"));

@@ -8,7 +8,7 @@ mod probe;
 #[path = "../support/mod.rs"]
 mod support;
 
-live_test::main![
+live_test::main_of_waiting_tests![
     basics::pods_reach_each_other_and_see_the_true_source,
     basics::traffic_within_a_node_passes_the_forward_hook,
     basics::services_lead_to_ready_endpoints_and_refuse_without,
