@@ -43,7 +43,7 @@ pub const ALL: &[Part] = &[
     part("nexus", SHORT, &["network.matrix"]),
     part("gorax", SHORT, &["ingress.routes", "postgres.restart"]),
     part("volundr", SHORT, &["security.tokens"]),
-    part("kosmos", SHORT, &[]),
+    part("kosmos", SHORT, &["security.access"]),
     part("cordum", "network", &["network.matrix", "redis.failover", "nats.peer-loss", "backup.redis"]),
     part("gorax", "pods", &["monitoring.scrape", "postgres.connections", "worker.loss", "release.restart", "pod.kill"]),
     part("volundr", "sessions", &["volumes.promises", "sse.streams"]),
