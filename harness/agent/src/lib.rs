@@ -14,7 +14,7 @@
 //! - [`unsynced`]: how much disks lose in a power cut.
 //! - [`websocket`], [`event_stream`], [`redis_link`], [`nats_link`], [`etcd_link`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
-//!   system-specific stand-ins (`scenarios/standins`).
+//!   system-specific stand-ins (`scenarios/systems/<name>/standins`).
 //!
 //! This crate contains nothing specific to one system.
 

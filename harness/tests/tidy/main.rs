@@ -45,8 +45,8 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
         ("scenarios", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos", "gauntlet-engine"]),
         ("scenarios/standins", &["gauntlet-agent", "cordum-standins", "kosmos-standins"]),
-        ("scenarios/standins/cordum", &["gauntlet-agent"]),
-        ("scenarios/standins/kosmos", &["gauntlet-agent"]),
+        ("scenarios/systems/cordum/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/kosmos/standins", &["gauntlet-agent"]),
     ]);
     for (folder, allowed) in allowed {
         let manifest = manifest(folder);

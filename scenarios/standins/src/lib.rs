@@ -1,6 +1,7 @@
 //! The programs that pods run from Gauntlet's own binary: the agent, and the stand-ins of the bundled systems.
 //!
-//! A system whose stand-ins need more than the agent's listener has a crate in this folder, and an arm in [`dispatch`].
+//! A system whose stand-ins need more than the agent's listener has a crate beside its contract, in
+//! `scenarios/systems/<name>/standins`, and an arm in [`dispatch`].
 
 use std::process::ExitCode;
 
