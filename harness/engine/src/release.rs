@@ -42,9 +42,12 @@ impl Release {
         Self { workloads: workloads.unwrap_or_default().into(), endpoints, undeclared_ports, system, objects }
     }
 
-    /// The release for a smoke test, which does not wait for Jobs to complete.
+    /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
     pub(crate) fn without_end_of_jobs(self) -> Self {
-        Self { workloads: self.workloads.iter().map(Workload::without_end).collect(), ..self }
+        // Without promises, the contract is Gauntlet's own proposal, which names every Job.
+        let named = self.system.contract.steady_state.completed_jobs.iter().filter(|_| self.system.has_promises());
+        let awaited: Vec<&str> = named.map(|job| job.value.as_str()).collect();
+        Self { workloads: awaiting_only(&awaited, &self.workloads), ..self }
     }
 
     /// The workloads as scenarios see them. Without a contract, Jobs may still be running.
@@ -65,6 +68,12 @@ impl Release {
     pub async fn replaces_all(&self) -> Result<bool, Error> {
         Ok(matches!(self.system.render().await?.by, Renderer::Helm { .. }))
     }
+}
+
+/// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
+fn awaiting_only(awaited: &[&str], workloads: &[Workload]) -> Arc<[Workload]> {
+    let changed = |it: &Workload| if awaited.contains(&it.name.as_str()) { it.clone() } else { it.without_end() };
+    workloads.iter().map(changed).collect()
 }
 
 /// A system's objects adapted to the provider's clusters, with token verifiers configured to trust this process's keys.
@@ -200,6 +209,14 @@ mod tests {
         let (namespace, url) = ("shop".to_owned(), format!("http://{name}.shop.svc:80/"));
         let labels = labels.iter().map(|label| ((*label).to_owned(), "x".to_owned())).collect();
         Endpoint { name: name.to_owned(), namespace, url, labels, replicas, ..Endpoint::default() }
+    }
+
+    #[test]
+    fn only_the_named_jobs_are_awaited() {
+        let workloads = [("Job", "init"), ("Job", "report"), ("Deployment", "web")];
+        let workloads = workloads.map(|(kind, name)| Workload::new(kind, "shop", name));
+        let may_run_on: Vec<bool> = awaiting_only(&["init"], &workloads).iter().map(|it| it.may_run_on).collect();
+        assert_eq!(may_run_on, [false, true, false]);
     }
 
     #[test]

@@ -49,7 +49,7 @@ pub struct RunArgs {
 
     /// Check only that it starts and stays ready
     ///
-    /// The manifests are checked, too. Takes about a minute.
+    /// The manifests are checked, too. Takes about a minute. Waits only for the Jobs that a contract's steady state names.
     #[arg(long, conflicts_with = "only")]
     pub smoke: bool,
 
