@@ -19,7 +19,6 @@ mod steps;
 mod whole;
 
 live_test::main_of_waiting_tests![
-    whole::a_whole_run_creates_loads_and_deletes,
     ended::nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up,
     ended::clean_terminates_kind_create_of_a_killed_run,
     ended::an_interrupt_cancels_kind_create_at_once,
@@ -44,6 +43,7 @@ live_test::main_of_waiting_tests![
     steps::node_and_agent_timeouts_are_reported_and_nothing_is_left,
     steps::deletion_falls_back_to_labels_and_reports_stuck_containers,
     steps::image_load_failures_are_reported_and_nothing_is_left,
+    whole::a_whole_run_creates_loads_and_deletes,
     whole::a_retained_cluster_is_listed_and_deleted_by_name,
     whole::two_clusters_run_in_parallel_and_both_are_deleted,
     whole::three_control_planes_are_requested_and_awaited,

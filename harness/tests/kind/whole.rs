@@ -4,6 +4,7 @@ use crate::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
 
 pub fn a_whole_run_creates_loads_and_deletes() {
+    live_test::only_when_asked();
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     machine.has_image("redis:7.2");
