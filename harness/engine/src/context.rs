@@ -44,6 +44,8 @@ pub struct ScenarioContext {
     pub workloads: Arc<[Workload]>,
     /// The deployment's Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
+    /// Endpoints that get no requests, because no controller has published an address for their host.
+    pub endpoints_without_address: Arc<[Endpoint]>,
     /// The deployed release, and the one to upgrade to.
     pub(crate) release: Arc<Release>,
     pub(crate) next: Option<Arc<Release>>,

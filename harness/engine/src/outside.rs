@@ -45,7 +45,7 @@ struct Entrances {
 }
 
 impl ScenarioContext {
-    /// Resolves the addresses of Ingress and Gateway hosts. Drops the endpoints that no controller serves.
+    /// Resolves the addresses of Ingress and Gateway hosts. Sets aside the endpoints that no controller serves.
     ///
     /// # Errors
     /// An API request fails.
@@ -54,7 +54,7 @@ impl ScenarioContext {
             return Ok(());
         }
         let entrances = self.entrances().await?;
-        let mut reached = Vec::new();
+        let (mut reached, mut without_address) = (Vec::new(), Vec::new());
         for endpoint in self.endpoints.iter() {
             if !endpoint.is_outside() {
                 reached.push(endpoint.clone());
@@ -69,11 +69,13 @@ impl ScenarioContext {
                     reached.push(Endpoint { address, certificate, denied, ..endpoint.clone() });
                 }
                 None => {
+                    without_address.push(endpoint.clone());
                     self.remark(Remark::NoAddress { endpoint: endpoint.name.clone(), host: endpoint.host().to_owned() })
                 }
             }
         }
         self.endpoints = reached.into();
+        self.endpoints_without_address = without_address.into();
         Ok(())
     }
 

@@ -341,6 +341,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
             Some(next) => release::kept(&release.endpoints, &next.endpoints),
             None => release.endpoints.clone(),
         },
+        endpoints_without_address: Arc::default(),
         release: release.clone(),
         next: next.cloned(),
         provider: shared.options.provider.clone(),

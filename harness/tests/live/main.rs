@@ -28,6 +28,7 @@ live_test::main_of_waiting_tests![
     manifests::a_pod_that_exits_until_a_cached_nxdomain_expires_has_started,
     outside::clients_are_answered_over_every_protocol,
     outside::another_certificate_than_that_of_the_ingress_is_found,
+    outside::a_promise_with_endpoints_that_have_no_address_is_partly_judged,
     outside::a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,
     diagnostics_secrets::no_planted_secret_is_in_the_run_folder_or_output,
     manifests::an_upgrade_recreates_chart_hooks,

@@ -33,3 +33,10 @@ pub fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("HTTPRoute outside/cart is not accepted"), "{}", ended.stdout);
 }
+
+pub fn a_promise_with_endpoints_that_have_no_address_is_partly_judged() {
+    live_test::only_when_asked();
+    let ended = ready("no-address");
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("partly judged: outside"), "{}", ended.stdout);
+}

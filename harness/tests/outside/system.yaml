@@ -9,6 +9,8 @@ overlays:
   other-certificate: {path: other-certificate}
   # The controller does not accept the route, and the proxy answers nevertheless.
   refused-route: {path: refused-route}
+  # The controller publishes no address.
+  no-address: {path: no-address}
 promises:
   - {id: outside, says: Clients from outside are answered, reference: outside.md}
 prerequisites:

@@ -340,6 +340,12 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
         let check = ctx.check(names::SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
         ctx.record(check.unknown(Finding::not_observed(NotObserved::NoSuchService)));
     }
+    // Otherwise their promise would hold because its other endpoints answer.
+    for endpoint in ctx.endpoints_without_address.iter() {
+        let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+        let why = Finding::message(format!("no controller has published an address for {}", endpoint.host()));
+        ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
+    }
     let Some(history) = histories.of(SERVICES) else { return vec![] };
     let snapshot = ctx.view().snapshot();
     let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
