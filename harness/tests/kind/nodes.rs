@@ -57,6 +57,8 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
     for node in ["node-1", "node-2", "node-3"] {
         assert_eq!(machine.node(node), "running kind", "{node}: {:?}", machine.calls());
     }
+    let accepts_again = |call: &String| call.starts_with("docker exec node-2 ") && call.contains("iptables -w -D");
+    assert!(machine.calls().iter().any(accepts_again), "{:?}", machine.calls());
     assert!(machine.was_called("docker exec node-4 tc qdisc del"), "{:?}", machine.calls());
     assert!(!machine.was_called("docker start node-5"), "{:?}", machine.calls());
     assert_eq!(machine.clean().stdout, "nothing to clean\n");

@@ -18,12 +18,16 @@ const NETWORK_VARIABLE: &str = "KIND_EXPERIMENTAL_DOCKER_NETWORK";
 /// The file in which a node stores the address that it was configured for.
 const CONFIGURED_FOR: &str = "/kind/old-ipv4";
 
+/// An iptables rule that drops whatever reaches a node or its pods. A paused container shares this machine's kernel,
+/// which would go on accepting connections for it.
+const DROP_RULE: &str = "PREROUTING -t mangle ! -i lo -m comment --comment gauntlet-freeze -j DROP";
+
 /// Powers a node off, without a graceful shutdown.
 pub async fn stop(docker: &Path, node: &str) -> Result<(), Error> {
     reach(docker, node, Goal::Stopped).await.map(drop)
 }
 
-/// Suspends all processes on a node.
+/// Drops the traffic to a node, and suspends all its processes.
 pub async fn freeze(docker: &Path, node: &str) -> Result<(), Error> {
     reach(docker, node, Goal::Frozen).await.map(drop)
 }
@@ -40,6 +44,9 @@ pub async fn bring_back(docker: &Path, node: &str) -> Result<(), Error> {
     if steps.contains(&Step::Start) {
         return Ok(());
     }
+    // Also for a node that is not paused: a process may have died between the two steps of a freeze.
+    let accept = format!("! iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -D {DROP_RULE}");
+    run_docker(docker, &["exec", node, "sh", "-c", &accept]).await?;
     settle(docker, node, &network()).await
 }
 
@@ -72,6 +79,7 @@ enum Goal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     Kill,
+    DropTraffic,
     Pause,
     Disconnect,
     Connect,
@@ -112,7 +120,7 @@ impl State {
         let wanted = match (goal, self.power) {
             (Goal::Stopped, Power::Running | Power::Paused) => vec![Step::Kill],
             // Docker refuses that for a node that is off, and says so.
-            (Goal::Frozen, Power::Running | Power::Off) => vec![Step::Pause],
+            (Goal::Frozen, Power::Running | Power::Off) => vec![Step::DropTraffic, Step::Pause],
             (Goal::Disconnected, _) if self.is_connected => vec![Step::Disconnect],
             (Goal::Healthy, Power::Paused) => vec![Step::Unpause],
             (Goal::Healthy, Power::Off) => vec![Step::Start],
@@ -149,9 +157,11 @@ async fn reach(docker: &Path, node: &str, goal: Goal) -> Result<Vec<Step>, Error
 }
 
 async fn run_steps(docker: &Path, node: &str, network: &str, steps: &[Step]) -> Result<(), Error> {
+    let drop_traffic = format!("iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -I {DROP_RULE}");
     for step in steps {
         let arguments = match step {
             Step::Kill => vec!["kill", node],
+            Step::DropTraffic => vec!["exec", node, "sh", "-c", &drop_traffic],
             Step::Pause => vec!["pause", node],
             Step::Disconnect => vec!["network", "disconnect", network, node],
             Step::Connect => vec!["network", "connect", network, node],
@@ -184,17 +194,17 @@ mod tests {
 
     #[test]
     fn steps_reach_every_goal_from_every_state() {
-        use Step::{Connect, Disconnect, Kill, Pause, Start, Unpause};
+        use Step::{Connect, Disconnect, DropTraffic, Kill, Pause, Start, Unpause};
         // To stop it, to freeze it, to disconnect it, to bring it back. It cannot be frozen while it is off.
         for (output, [stopped, frozen, disconnected, well]) in [
-            ("running kind\n", [&[Kill][..], &[Pause], &[Disconnect], &[]]),
-            ("running other kind\n", [&[Kill], &[Pause], &[Disconnect], &[]]),
-            ("running\n", [&[Kill], &[Pause], &[], &[Connect]]),
-            ("running other\n", [&[Kill], &[Pause], &[], &[Connect]]),
+            ("running kind\n", [&[Kill][..], &[DropTraffic, Pause], &[Disconnect], &[]]),
+            ("running other kind\n", [&[Kill], &[DropTraffic, Pause], &[Disconnect], &[]]),
+            ("running\n", [&[Kill], &[DropTraffic, Pause], &[], &[Connect]]),
+            ("running other\n", [&[Kill], &[DropTraffic, Pause], &[], &[Connect]]),
             ("paused kind\n", [&[Kill], &[], &[Disconnect], &[Unpause]]),
             ("paused\n", [&[Kill], &[], &[], &[Connect, Unpause]]),
-            ("exited kind\n", [&[], &[Pause], &[Disconnect], &[Start]]),
-            ("created\n", [&[], &[Pause], &[], &[Connect, Start]]),
+            ("exited kind\n", [&[], &[DropTraffic, Pause], &[Disconnect], &[Start]]),
+            ("created\n", [&[], &[DropTraffic, Pause], &[], &[Connect, Start]]),
         ] {
             let state = State::read(output, "kind");
             for (goal, expected) in [
