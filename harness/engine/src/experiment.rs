@@ -90,6 +90,7 @@ impl ScenarioContext {
         fault: F,
         work: impl Future<Output = Result<(), Error>> + Send,
     ) -> Result<Proof, Error> {
+        self.end_undisturbed().await;
         let injected = gauntlet_chaos::inject(&self.fault_context, fault).await?;
         let effect = injected.effect().clone();
         if matches!(effect, Proof::Shown(_)) {
@@ -99,10 +100,15 @@ impl ScenarioContext {
         Ok(effect)
     }
 
-    /// Journals and injects a fault, and records the proof of its effect.
-    async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
+    /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.
+    async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
         self.is_disturbed.store(true, Ordering::Relaxed);
+    }
+
+    /// Journals and injects a fault, and records the proof of its effect.
+    async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
+        self.end_undisturbed().await;
         let disturbance = fault.disturbance();
         self.disturbances.lock().unwrap_or_else(PoisonError::into_inner).push(disturbance.clone());
         let (scenario, description) = (self.name.clone(), disturbance.description());
