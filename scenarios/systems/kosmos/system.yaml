@@ -817,9 +817,12 @@ autoscalers:
 
 monitoring:
   from: prometheus
-  # One ServiceMonitor finds all agents by a label of their Services; Zeus is scraped, and `objects` covers the others.
+  # One ServiceMonitor finds all agents by a label of their Services.
   targets:
     - {name: kosmos-agents, workload: zeus-orchestrator, portName: metrics, port: 8000, path: /metrics, interval: 30s}
+    - {name: kosmos-agents, workload: athena-knowledge, portName: metrics, port: 8000, path: /metrics, interval: 30s}
+    - {name: kosmos-agents, workload: hermes, portName: metrics, port: 8000, path: /metrics, interval: 30s}
+    - {name: kosmos-agents, workload: chronos, portName: metrics, port: 8000, path: /metrics, interval: 30s}
   # The document has metrics, thresholds and severities; the names were chosen here.
   alerts:
     - {name: KosmosPodFailed, expression: 'kube_pod_status_phase{phase="Failed"} > 0', severity: critical, for: 5m}
