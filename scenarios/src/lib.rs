@@ -19,6 +19,7 @@
 //! - [`ingress`]: routing of external traffic
 //! - [`node`]: losing nodes and zones
 //! - [`api`]: losing the API server
+//! - [`control_plane`]: losing members of the cluster's own etcd, and its data
 //! - [`autoscaler`]: scaling under overload
 //! - [`troubleshooting`]: documented symptoms and their causes
 //! - [`procedures`]: documented commands, run verbatim
@@ -30,6 +31,7 @@
 pub mod api;
 pub mod autoscaler;
 pub mod backup;
+pub mod control_plane;
 pub mod deployment;
 pub mod drain;
 pub mod etcd;

@@ -3,6 +3,7 @@
 use crate::api::ApiServerOutage;
 use crate::autoscaler::{AutoscalerLoad, AutoscalerScaleDown};
 use crate::backup::{BackupEtcd, BackupFaulty, BackupNats, BackupPostgres, BackupRedis};
+use crate::control_plane::{ControlPlaneMemberLoss, ControlPlaneRestore};
 use crate::deployment::{Conformance, Manifests, Ready};
 use crate::drain::{DrainNodes, DrainQuorum};
 use crate::etcd::MemberLoss;
@@ -71,6 +72,8 @@ pub fn all() -> Vec<&'static dyn Scenario> {
         &ZoneLoss,
         &StorePowerLoss,
         &ApiServerOutage,
+        &ControlPlaneMemberLoss,
+        &ControlPlaneRestore,
         &ReleaseUpgrade,
         &ReleaseMigrate,
     ]
@@ -131,6 +134,14 @@ mod tests {
         ] {
             assert!(judges[promise].contains(scenario), "{promise}: {:?}", judges[promise]);
         }
+    }
+
+    #[test]
+    fn the_pace_of_an_autoscaler_is_not_judged_by_its_manifest_alone() {
+        let contract = systems::load("kosmos").unwrap().contract;
+        let judges = contract.deployment(None).unwrap().judges();
+        let expected = ["autoscaler.load", "autoscaler.scale-down", "deployment.conformance"];
+        assert_eq!(judges["scaling.pace"], expected.map(str::to_owned).into());
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::forward::{self, Port, Streamed};
 use gauntlet_cluster::ready;
-use gauntlet_cluster::tokens::{self, Flaw};
+use gauntlet_cluster::tokens::{self, Flaw, Signer};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{EventStream, Pipeline, Reach};
 use gauntlet_core::contract::tokens::TokenCheck;
@@ -149,7 +149,8 @@ impl Streams<'_> {
     async fn send(&self, port: Port<'_>, mut request: Builder) -> Result<Streamed, Error> {
         let name = self.pipeline.token.as_ref().map(|token| token.as_str());
         if let Some(token) = self.ctx.deployment().tokens().find(|token| Some(token.name.as_str()) == name) {
-            request = request.header(&token.header, token.header_value(&tokens::own()?.token(token, Flaw::None)?));
+            let signer = Signer::of(self.ctx.access(), self.ctx.deployment(), token).await?;
+            request = request.header(&token.header, signer.header_value(Flaw::None)?);
         }
         let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
         let answer = forward::send(self.ctx.access(), port, request, ANSWERS_WITHIN).await?;

@@ -113,6 +113,11 @@ fn scenario(name: &str) -> Option<&'static dyn Scenario> {
     registry::all().into_iter().find(|scenario| scenario.info().name == name)
 }
 
+/// All scenarios but those of the control plane, which `gauntlet audit` tests on kind clusters every night.
+fn on_embedded_clusters() -> impl Iterator<Item = &'static dyn Scenario> {
+    registry::all().into_iter().filter(|scenario| !scenario.info().needs.contains(&Capability::StopControlPlane))
+}
+
 /// A part's scenarios, in the order in which they run.
 fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
     let named = part.scenarios.iter().map(|name| scenario(name).ok_or_else(|| format!("there is no scenario {name}")));
@@ -129,7 +134,7 @@ fn scenarios_of(part: &Part) -> Result<Vec<&'static dyn Scenario>, Failed> {
 }
 
 fn parts_are_complete() -> Result<(), Failed> {
-    let mut scenarios: BTreeSet<&str> = registry::all().into_iter().map(|scenario| scenario.info().name).collect();
+    let mut scenarios: BTreeSet<&str> = on_embedded_clusters().map(|scenario| scenario.info().name).collect();
     let mut systems = systems::names()?;
     for part in parts::ALL {
         for scenario in scenarios_of(part)? {
@@ -224,7 +229,7 @@ fn trials() -> Vec<Trial> {
                 trials.push(trial(name, scenario, case, Embedded::default(), "passed"));
             }
         }
-        for scenario in registry::all() {
+        for scenario in on_embedded_clusters() {
             let name = scenario.info().name;
             let title = |what: &str| format!("{system}::{name}::{what}");
             let of_scenario = || mutants.iter().filter(|mutant| mutant.scenario == name);

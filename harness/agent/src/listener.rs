@@ -77,13 +77,9 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         println!("a stand-in for a program that runs to completion: nothing to do");
         return Ok(());
     }
-    lifecycle::occupy_memory();
-    let (last, drain) = (LastClient::default(), settings::millis("DRAIN_MS", DRAIN_MS)?);
     let shutdown = lifecycle::shutdown_on_signal()?;
-    let stop = lifecycle::drained_of_clients(&shutdown, drain, last.clone());
-    let leaving = lifecycle::leaving(&shutdown, drain);
     if let Some(variable) = &args.does_jobs {
-        tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown));
+        tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown.clone()));
     }
     let router = match (&args.accepts_jobs, &args.answers_with) {
         (Some(variable), _) => {
@@ -97,13 +93,25 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         }
         (None, None) => router(),
     };
-    let router = http_server::closing_connections(router, leaving);
     tracing::info!(ports = ?args.ports, "a stand-in that only answers");
-    if args.ports.is_empty() {
+    serve_until(&shutdown, &args.ports, router).await
+}
+
+/// Serves a stand-in's routes on the ports until `shutdown`, and then until clients have left. Also used by
+/// system-specific stand-ins.
+///
+/// # Errors
+/// `DRAIN_MS` is malformed, or a port is taken.
+pub async fn serve_until(shutdown: &CancellationToken, ports: &[u16], router: Router) -> Result<()> {
+    lifecycle::occupy_memory();
+    let (last, drain) = (LastClient::default(), settings::millis("DRAIN_MS", DRAIN_MS)?);
+    let stop = lifecycle::drained_of_clients(shutdown, drain, last.clone());
+    let router = http_server::closing_connections(router, lifecycle::leaving(shutdown, drain));
+    if ports.is_empty() {
         stop.cancelled().await;
         return Ok(());
     }
-    try_join_all(args.ports.iter().map(|port| serve(*port, router.clone(), &stop, &last))).await.map(drop)
+    try_join_all(ports.iter().map(|port| serve(*port, router.clone(), &stop, &last))).await.map(drop)
 }
 
 async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastClient) -> Result<()> {

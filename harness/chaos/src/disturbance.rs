@@ -30,6 +30,10 @@ pub enum Disturbance {
     NodeOutage { nodes: Vec<String>, outage: Outage },
     /// The API server is stopped. `pods` were force-deleted just before, which needs no healing.
     ApiOutage { pods: Vec<String> },
+    /// The control plane is killed on these nodes, and kept from starting.
+    ControlPlaneOutage { nodes: Vec<String> },
+    /// The control plane is killed on all its nodes, and the data of its etcd is deleted. Healing restores the snapshot.
+    LoseControlPlaneData,
     /// The node's outgoing traffic is delayed, dropped or rate-limited.
     ShapeNode { node: String, effect: Effect },
     /// The node takes no new pods.
@@ -77,6 +81,8 @@ impl Disturbance {
             Self::HoldContainer { .. } => "hold-container",
             Self::NodeOutage { .. } => "node-outage",
             Self::ApiOutage { .. } => "api-outage",
+            Self::ControlPlaneOutage { .. } => "control-plane-outage",
+            Self::LoseControlPlaneData => "lose-control-plane-data",
             Self::ShapeNode { .. } => "shape-node",
             Self::Cordon { .. } => "cordon",
             Self::Traffic { .. } => "traffic",
@@ -103,6 +109,8 @@ impl Disturbance {
             Self::HoldContainer { namespace, pod, container } => D::HoldContainer { namespace, pod, container },
             Self::NodeOutage { nodes, outage } => D::NodeOutage { nodes, outage },
             Self::ApiOutage { pods } => D::ApiOutage { pods },
+            Self::ControlPlaneOutage { nodes } => D::ControlPlaneOutage { nodes },
+            Self::LoseControlPlaneData => D::LoseControlPlaneData,
             Self::ShapeNode { node, effect } => D::ShapeNode { node, effect },
             Self::Cordon { node } => D::Cordon { node },
             Self::Traffic { fault, .. } => D::Traffic(fault),
@@ -147,6 +155,11 @@ impl Disturbance {
                 all.into_iter().collect()
             }
             Self::ApiOutage { .. } => cluster.api_lifecycle()?.start_api().await,
+            Self::ControlPlaneOutage { nodes } => {
+                let control_plane = cluster.control_plane()?;
+                join_all(nodes.iter().map(|node| control_plane.start(node))).await.into_iter().collect()
+            }
+            Self::LoseControlPlaneData => cluster.control_plane()?.restore().await,
             Self::ShapeNode { node, .. } => cluster.node_network()?.unshape(node).await,
             Self::Cordon { node } => nodes::uncordon(cluster.access(), node).await,
             Self::Traffic { id, .. } => cluster.traffic()?.restore(id).await,
@@ -167,6 +180,11 @@ impl Disturbance {
                 claim.run_dataset_command(cluster.access(), &["mend", MOUNT, path]).await.map(drop)
             }
         }
+    }
+
+    /// Whether the control plane may have no quorum, so that the cluster's API cannot be used to find and heal it.
+    pub fn stops_control_plane(&self) -> bool {
+        matches!(self, Self::ControlPlaneOutage { .. } | Self::LoseControlPlaneData)
     }
 
     /// Heals a fault whose scenario has ended, possibly in the middle of injecting or healing it.
@@ -195,6 +213,7 @@ impl fmt::Display for Disturbance {
         let targets = match self {
             Self::HoldContainer { namespace, pod, container } => format!("{namespace}/{pod} {container}"),
             Self::NodeOutage { nodes: names, .. }
+            | Self::ControlPlaneOutage { nodes: names }
             | Self::ApiOutage { pods: names }
             | Self::KillPods { pods: names }
             | Self::RollingRestart { workloads: names }
@@ -216,6 +235,7 @@ impl fmt::Display for Disturbance {
                 releases.iter().map(|release| release.deployment.as_str()).collect::<Vec<_>>().join(", ")
             }
             Self::InterruptedMigration { migration } => migration.name().to_owned(),
+            Self::LoseControlPlaneData => String::new(),
         };
         if targets.is_empty() { f.write_str(self.kind()) } else { write!(f, "{} {targets}", self.kind()) }
     }

@@ -4,7 +4,7 @@
 //! - [`journal`]: the fault journal, written before injection
 //! - [`fault`]: injecting, proving and healing
 //! - [`hold`], [`cordon`], [`outage`], [`api_outage`], [`shape`], [`traffic`], [`volumes`], [`deny`], [`cut`], [`replace`], [`release`],
-//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`]: the faults
+//!   [`mistake`], [`upgrade`], [`canary`], [`load`], [`database_migration`], [`control_plane`]: the faults
 //! - [`commands`]: the state that documented commands may change
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`: the connections used to prove network faults
@@ -12,6 +12,7 @@
 pub mod api_outage;
 pub mod canary;
 pub mod commands;
+pub mod control_plane;
 pub mod cordon;
 pub mod cut;
 pub mod database_migration;

@@ -69,4 +69,5 @@ mod warnings;
 
 pub use access::Access;
 pub use progress::Progress;
+pub use provider::beyond_api::{ControlPlane, EtcdMember};
 pub use provider::{Cluster, Provider};

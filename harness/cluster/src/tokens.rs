@@ -3,15 +3,23 @@
 //! The issuer is not part of a deployment, and only it can sign valid tokens. So a run has its own key, and the token
 //! validator is deployed with that key in place of the issuer's JWKS address. The rest of its configuration is
 //! unchanged: which requests need a token, from which issuer and for which audience. The key exists only in memory.
+//!
+//! Where the deployment verifies tokens with a shared secret, they are signed with the value in its Secret.
 
+use crate::access::Access;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
+use gauntlet_core::contract::workload::ImageSource;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
+use hmac::{Hmac, KeyInit, Mac};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256, PublicKeyData, SigningKey};
 use serde_json::{Value, json};
+use sha2::Sha256;
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -70,38 +78,75 @@ impl Keys {
         json!({"keys": [key]}).to_string()
     }
 
-    /// A token as the contract describes it, but for the flaw.
-    ///
-    /// # Errors
-    /// It cannot be signed.
-    pub fn token(&self, check: &TokenCheck, flaw: Flaw) -> Result<String, Error> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let text = claims(check, flaw, now);
-        match flaw {
-            Flaw::ForeignSignature => Self::new()?.signed(&text),
-            _ => self.signed(&text),
-        }
-    }
-
     fn signed(&self, claims: &Value) -> Result<String, Error> {
         let doing = || "cannot sign a token".to_owned();
-        let part = |value: &Value| URL_SAFE_NO_PAD.encode(value.to_string());
-        let text = format!("{}.{}", part(&json!({"alg": "ES256", "typ": "JWT", "kid": "gauntlet"})), part(claims));
+        let text = unsigned(&json!({"alg": "ES256", "typ": "JWT", "kid": "gauntlet"}), claims);
         let signature = self.0.sign(text.as_bytes()).with_context(doing)?;
         let signature = plain(&signature).ok_or_else(|| Error::harness(doing()))?;
         Ok(format!("{text}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 }
 
+/// Signs the tokens of one entry of a contract's `tokens`.
+pub struct Signer<'a> {
+    check: &'a TokenCheck,
+    /// The shared secret; without one, this process's [`own`] key signs.
+    secret: Option<Vec<u8>>,
+}
+
+impl<'a> Signer<'a> {
+    /// # Errors
+    /// The entry names a shared secret, and it cannot be read.
+    pub async fn of(access: &Access, deployment: Deployment<'_>, check: &'a TokenCheck) -> Result<Self, Error> {
+        let Some(wanted) = &check.secret else { return Ok(Self { check, secret: None }) };
+        let namespace = deployment.workload(check.workload.as_str()).map_or("default", |it| it.namespace.as_str());
+        let (name, key) = (wanted.secret.as_str(), wanted.key.as_str());
+        let doing = || format!("cannot sign tokens with {key} of secret {namespace}/{name}");
+        let found = Api::<Secret>::namespaced(access.client.clone(), namespace).get(name).await.with_context(doing)?;
+        let secret = found.data.and_then(|mut data| data.remove(key));
+        let secret = secret.ok_or_else(|| Error::harness("it has no such key").doing(doing()))?;
+        Ok(Self { check, secret: Some(secret.0) })
+    }
+
+    /// The value of the entry's header, with a token as the contract describes it but for the flaw.
+    ///
+    /// # Errors
+    /// The token cannot be signed.
+    pub fn header_value(&self, flaw: Flaw) -> Result<String, Error> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let claims = claims(self.check, flaw, now);
+        let token = match (&self.secret, flaw) {
+            (None, Flaw::ForeignSignature) => Keys::new()?.signed(&claims),
+            (None, _) => own()?.signed(&claims),
+            (Some(_), Flaw::ForeignSignature) => signed_with(&rand::random::<[u8; 32]>(), &claims),
+            (Some(secret), _) => signed_with(secret, &claims),
+        };
+        Ok(self.check.header_value(&token?))
+    }
+}
+
+fn unsigned(header: &Value, claims: &Value) -> String {
+    [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".")
+}
+
+/// A token that is signed with a shared secret (HS256).
+fn signed_with(secret: &[u8], claims: &Value) -> Result<String, Error> {
+    let text = unsigned(&json!({"alg": "HS256", "typ": "JWT"}), claims);
+    let mac = Hmac::<Sha256>::new_from_slice(secret).map_err(|_| Error::harness("cannot sign a token"))?;
+    Ok(format!("{text}.{}", URL_SAFE_NO_PAD.encode(mac.chain_update(&text).finalize().into_bytes())))
+}
+
 /// A token's claims, with times in seconds.
 fn claims(check: &TokenCheck, flaw: Flaw, now: Duration) -> Value {
     let until = if flaw == Flaw::Expired { now.saturating_sub(EXPIRED_FOR) } else { now + VALID_FOR };
-    let issuer = if flaw == Flaw::OtherIssuer { "https://other.invalid" } else { check.issuer.as_str() };
+    let issuer = if flaw == Flaw::OtherIssuer { Some("https://other.invalid") } else { check.issuer.as_deref() };
     let audience = if flaw == Flaw::OtherAudience { Some("other") } else { check.audience.as_deref() };
     let begun = now.saturating_sub(EXPIRED_FOR * 2).as_secs();
-    let mut claims = json!({"iss": issuer, "sub": SUBJECT, "iat": begun, "exp": until.as_secs()});
-    if let Some(audience) = audience {
-        claims["aud"] = audience.into();
+    let mut claims = json!({"sub": SUBJECT, "iat": begun, "exp": until.as_secs()});
+    for (claim, value) in [("iss", issuer), ("aud", audience)] {
+        if let Some(value) = value {
+            claims[claim] = value.into();
+        }
     }
     claims
 }
@@ -125,9 +170,9 @@ fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
 /// The objects, with `published` in place of the JWKS address in each token validator's configuration. Only validators
 /// that run the real program, not a stand-in, are changed.
 pub fn trusting(mut objects: Vec<Value>, deployment: Deployment<'_>, published: &str) -> Vec<Value> {
-    for check in checked(deployment) {
+    for address in checked(deployment).filter_map(|check| check.keys.as_ref()) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
-            if let Some(changed) = with_keys(text, &check.keys.value, published) {
+            if let Some(changed) = with_keys(text, address.as_str(), published) {
                 *text = Value::String(changed);
             }
         }
@@ -149,11 +194,16 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
     objects.iter().filter(has_it).map(name).collect()
 }
 
-/// The token checks by pods of the deployment whose enforcing program really runs.
+/// The token checks by pods of the deployment whose enforcing program runs, or a stand-in that was written for it. The
+/// general listener answers every request.
 pub fn checked(deployment: Deployment<'_>) -> impl Iterator<Item = &TokenCheck> {
     deployment.tokens().filter(|check| check.gateway.is_none()).filter(move |check| {
         let promise = deployment.contract.promise(check.promise.as_str());
-        promise.is_some_and(|promise| deployment.contract.absent_program(promise).is_none())
+        let has_own_stand_in = |program: &str| {
+            let mut images = deployment.contract.images.iter();
+            images.any(|image| image.name.value == program && matches!(image.runs, ImageSource::Standin(_)))
+        };
+        promise.is_some_and(|promise| deployment.contract.absent_program(promise).is_none_or(has_own_stand_in))
     })
 }
 
@@ -193,7 +243,6 @@ fn replace(value: &mut Value, address: &str, published: &str) -> usize {
 mod tests {
     use super::*;
     use gauntlet_core::Contract;
-    use gauntlet_core::contract::workload::ImageSource;
 
     const SHOP: &str = "
 name: shop
@@ -247,6 +296,22 @@ tokens:
             let claims = claims(check, flaw, now);
             assert_eq!((&claims["iss"], &claims["aud"]), (&json!(issuer), &json!(audience)), "{flaw:?}");
             assert_eq!(claims["exp"].as_u64().unwrap() > now.as_secs(), is_valid, "{flaw:?}");
+        }
+    }
+
+    #[test]
+    fn a_shared_secret_signs_as_other_implementations_do() {
+        let expected =
+            "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.eyJleHAiOjIwMDB9.C9ScozzNBtP8ZYA6zbYSXCi11u2aIKVg91jaiDKRTRY";
+        assert_eq!(signed_with(b"secret", &json!({"exp": 2000})).unwrap(), expected);
+    }
+
+    #[test]
+    fn tokens_are_tried_unless_the_general_listener_would_answer() {
+        for (runs, expected) in
+            [(ImageSource::Program, 1), (ImageSource::Standin("web".into()), 1), (ImageSource::Listener(vec![80]), 0)]
+        {
+            assert_eq!(checked(contract(runs.clone()).deployment(None).unwrap()).count(), expected, "{runs:?}");
         }
     }
 

@@ -164,6 +164,8 @@ pub enum Situation {
     PowerCut,
     /// The API server was unavailable.
     ApiAway,
+    /// The control plane was down on the node of its etcd leader.
+    ControlPlaneLeaderLost,
     /// A release was rolled out that does not start, or is bad for another reason.
     ReleaseFailed,
     /// A release's database migration was killed before it completed.

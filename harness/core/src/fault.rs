@@ -15,6 +15,10 @@ pub enum FaultDescription {
     NodeOutage { nodes: Vec<String>, outage: Outage },
     /// The API server is stopped, just after `pods` were force-deleted.
     ApiOutage { pods: Vec<String> },
+    /// etcd and the other components of the control plane are killed on these nodes, and kept from starting.
+    ControlPlaneOutage { nodes: Vec<String> },
+    /// The control plane is killed on all its nodes, and the data of its etcd is deleted.
+    LoseControlPlaneData,
     /// A node's egress traffic is disturbed.
     ShapeNode { node: String, effect: Effect },
     /// A node takes no new pods.

@@ -69,6 +69,10 @@ pub enum ContractEntry {
     Conformance,
     /// How many PostgreSQL connections pods keep open.
     Connections,
+    /// That the control plane survives the loss of a node.
+    ControlPlane,
+    /// That the control plane is restored from a snapshot.
+    ControlPlaneRestore,
     /// An image that migrates a database.
     DatabaseMigration,
     Drain,

@@ -56,6 +56,10 @@ pub enum Observed {
     ApiRefuses { message: String },
     /// The API server is ready, nodes renew their leases, and watches are current.
     ApiBack,
+    /// Whether the etcd members of the control plane on these nodes run.
+    ControlPlaneMembers { nodes: Vec<String>, are_running: bool },
+    /// None of this many etcd members of the control plane runs or has data.
+    ControlPlaneDataGone { members: usize },
 
     /// Connections that were answered before are not, and packets were dropped meanwhile.
     Cut { connections: Connections, dropped: u64 },

@@ -114,6 +114,9 @@ async fn heal_and_close(record: RunRecord, provider: &dyn Provider, cleaned: &mu
 async fn heal(journal: &Journal, open: &[Open], provider: &dyn Provider, cleaned: &mut Cleaned) -> Result<(), Error> {
     let clusters: BTreeSet<&str> = open.iter().map(|open| open.cluster.as_str()).collect();
     for id in clusters {
+        if open.iter().any(|open| open.cluster == id && open.disturbance.stops_control_plane()) {
+            provider.restore_control_plane(id).await?;
+        }
         match provider.find(id).await? {
             Some(cluster) => {
                 let errors = heal_listed(journal, open, cluster.as_ref()).await;

@@ -254,7 +254,7 @@ impl ScenarioContext {
 
     /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
     /// may terminate them.
-    pub(crate) fn lasting_workloads(&self) -> Vec<Workload> {
+    pub fn lasting_workloads(&self) -> Vec<Workload> {
         self.workloads.iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 

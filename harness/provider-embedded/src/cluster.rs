@@ -169,6 +169,10 @@ impl Cluster for Running {
         &self.access
     }
 
+    fn missing_reason(&self, capability: Capability) -> Option<String> {
+        (capability == Capability::StopControlPlane).then(|| gauntlet_cluster::provider::NO_CONTROL_PLANE.to_owned())
+    }
+
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
             DrainNodes, EnforcePolicies, EnterPods, HoldContainer, LoadPods, LoseUnsynced, MakeVolumes,

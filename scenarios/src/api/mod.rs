@@ -3,3 +3,4 @@
 mod outage;
 
 pub use outage::ApiServerOutage;
+pub(crate) use outage::replaceable;

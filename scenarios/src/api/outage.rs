@@ -103,7 +103,7 @@ fn check_jobs(ctx: &ScenarioContext, histories: &Histories, window: TimeWindow) 
 
 /// One ready pod of each Deployment that has several. Stores may need all their pods, and a single replica would leave
 /// none.
-fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, PodId)> {
+pub(crate) fn replaceable(workloads: &[Workload], snapshot: &Snapshot) -> Vec<(Workload, PodId)> {
     let candidate = |workload: &Workload| {
         let ready = workload.pods(snapshot).filter(|pod| is_ready(pod));
         let mut pods: Vec<PodId> = ready.map(|pod| PodId::of(pod)).collect();

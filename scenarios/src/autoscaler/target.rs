@@ -97,15 +97,10 @@ impl Target {
     /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
     pub fn promised_rules<'a>(&self, deployment: Deployment<'a>, direction: &str) -> Option<(&'a str, &'a Value)> {
         let is_it = |object: &&ObjectFields| {
-            object.kind.value == "HorizontalPodAutoscaler"
-                && !object.absent
-                && object.name.as_ref().is_none_or(|name| *name == self.autoscaler)
+            object.name.as_ref().is_none_or(|name| *name == self.autoscaler)
                 && object.namespace.as_ref().is_none_or(|namespace| namespace.value == self.scaled.namespace)
         };
-        deployment.objects().filter(is_it).find_map(|object| {
-            let rules = [&object.exactly, &object.has].map(|fields| &fields["spec"]["behavior"][direction]);
-            Some((object.promise.as_str(), rules.into_iter().find(|rules| rules.is_object())?))
-        })
+        deployment.objects().filter(is_it).find_map(|it| Some((it.promise.as_str(), it.scaling_rules(direction)?)))
     }
 
     /// Waits until the autoscaler has pod metrics.

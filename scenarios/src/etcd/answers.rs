@@ -1,8 +1,11 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
 
 use crate::nats::peers::label;
+use gauntlet_cluster::EtcdMember;
+use gauntlet_core::Error;
 use serde::Deserialize;
 use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct EtcdStatus {
@@ -10,7 +13,7 @@ pub struct EtcdStatus {
 }
 
 /// One member's status; ids are empty if it did not respond.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize)]
 struct Member {
     endpoint: String,
     #[serde(default)]
@@ -39,6 +42,19 @@ impl EtcdStatus {
     /// The text is not a member status.
     pub fn parse(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
+    }
+
+    /// The status of the control plane's members. Their nodes take the place of pods.
+    pub fn of_nodes(answers: impl Iterator<Item = (String, Result<Option<EtcdMember>, Error>)>) -> Self {
+        let member = |(endpoint, answer): (String, Result<Option<EtcdMember>, Error>)| match answer {
+            Ok(Some(it)) => {
+                let [cluster, id, leader] = [it.cluster, it.id, it.leader].map(|id| id.to_string());
+                Member { endpoint, cluster, id, leader, revision: it.revision, error: None }
+            }
+            Ok(None) => Member { endpoint, error: Some("etcd does not run".to_owned()), ..Member::default() },
+            Err(error) => Member { endpoint, error: Some(error.message), ..Member::default() },
+        };
+        Self { members: answers.map(member).collect() }
     }
 
     /// The pod of the leader that all `members` follow.
@@ -70,6 +86,29 @@ impl EtcdStatus {
     /// The pods whose revision is lower than `revision`.
     pub fn behind(&self, revision: u64) -> Vec<&str> {
         self.members.iter().filter(|member| member.revision < revision).map(Member::pod).collect()
+    }
+}
+
+/// Follows members that catch up while writes go on.
+#[derive(Default)]
+pub struct CatchUp {
+    /// The last revision that any member had in the previous status.
+    newest: Mutex<Option<u64>>,
+}
+
+impl CatchUp {
+    /// Checks that all `members` follow one leader, and that each has what any had in the previous status.
+    ///
+    /// # Errors
+    /// What is still missing.
+    pub fn check(&self, status: &EtcdStatus, members: u32) -> Result<(), String> {
+        let before = self.newest.lock().unwrap_or_else(PoisonError::into_inner).replace(status.newest());
+        status.leader(members)?;
+        let before = before.ok_or("only one status sample so far")?;
+        match &status.behind(before)[..] {
+            [] => Ok(()),
+            behind => Err(format!("{} lack revisions up to {before}", behind.join(", "))),
+        }
     }
 }
 
@@ -117,5 +156,26 @@ mod tests {
         assert_eq!(answer.newest(), 9);
         assert_eq!(answer.behind(7), ["etcd-1"]);
         assert!(answer.behind(5).is_empty());
+    }
+
+    #[test]
+    fn members_have_caught_up_once_all_have_what_the_newest_had() {
+        let status = |revisions: [Option<u64>; 3]| {
+            let member = |id, revision| EtcdMember { cluster: 9, id, leader: 1, revision };
+            let answers = (1..).zip(revisions).map(|(id, it)| (format!("node-{id}"), Ok(it.map(|it| member(id, it)))));
+            EtcdStatus::of_nodes(answers)
+        };
+        let catch_up = CatchUp::default();
+        for (revisions, expected) in [
+            ([Some(1), Some(1), Some(1)], Err("only one status sample so far")),
+            ([Some(5), Some(5), None], Err("node-3 does not answer: etcd does not run")),
+            ([Some(20), Some(20), Some(4)], Err("node-3 lack revisions up to 5")),
+            ([Some(31), Some(30), Some(19)], Err("node-3 lack revisions up to 20")),
+            // A member that advances and still falls behind.
+            ([Some(42), Some(41), Some(25)], Err("node-3 lack revisions up to 31")),
+            ([Some(53), Some(52), Some(51)], Ok(())),
+        ] {
+            assert_eq!(catch_up.check(&status(revisions), 3), expected.map_err(str::to_owned));
+        }
     }
 }

@@ -2,7 +2,7 @@
 //! enough members are stopped to lose quorum: no write may be acknowledged and no linearizable read answered. Members
 //! that return must catch up, and no acknowledged write may be lost.
 
-use super::answers::EtcdStatus;
+use super::answers::{CatchUp, EtcdStatus};
 use crate::nats::members::Members;
 use crate::nats::quorum_loss::{await_restart, victims};
 use crate::running;
@@ -23,7 +23,6 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Control, Error, Finding, Info, Metric, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use kube::ResourceExt;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// Successful operations per client that show that it is working.
@@ -227,21 +226,11 @@ impl Loss<'_> {
         Ok(Some((window, is_whole)))
     }
 
-    /// Whether all members are one cluster again, and each has what any had a moment before.
+    /// Whether all members are one cluster again, and have caught up.
     async fn check_return(&self, situation: &Situation) -> bool {
         let (started, within) = (Instant::now(), self.etcd.whole_within);
-        let newest = AtomicU64::new(u64::MAX);
-        let look = async || {
-            let answer = self.ask().await?;
-            let before = newest.swap(answer.newest(), Ordering::Relaxed);
-            answer.leader(self.etcd.members)?;
-            let behind = answer.behind(before);
-            match behind.is_empty() {
-                true => Ok(()),
-                false if before == u64::MAX => Err("only one status sample so far".to_owned()),
-                false => Err(format!("{} lack revisions up to {before}", behind.join(", "))),
-            }
-        };
+        let catch_up = CatchUp::default();
+        let look = async || catch_up.check(&self.ask().await?, self.etcd.members);
         let caught_up = self.ctx.poll_until("all members to catch up", within, look).await;
         let check = self.check(names::MEMBERS_CATCH_UP).when(situation.clone());
         let is_whole = caught_up.is_ok();

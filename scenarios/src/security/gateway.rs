@@ -87,7 +87,8 @@ impl Gateway<'_> {
         let services = services.with_context(|| format!("cannot list the Services of {}", self.namespace))?;
         let addresses: BTreeMap<String, String> = services.items.iter().filter_map(cluster_ip).collect();
         let foreign = Keys::new()?.published();
-        let mut keys: BTreeMap<&str, &str> = promised.iter().map(|it| (it.keys.as_str(), published)).collect();
+        let mut keys: BTreeMap<&str, &str> =
+            promised.iter().filter_map(|it| Some((it.keys.as_ref()?.as_str(), published))).collect();
         for provider in routes.iter().flat_map(|route| list(route.jwt, "providers")) {
             keys.entry(keys_address(provider)).or_insert(foreign.as_str());
         }

@@ -2,7 +2,7 @@
 //! that the program trusts. A stand-in reports which values of that header have reached it.
 
 use gauntlet_cluster::forward::{self, Port};
-use gauntlet_cluster::tokens::{Flaw, Keys, SUBJECT};
+use gauntlet_cluster::tokens::{Flaw, SUBJECT, Signer};
 use gauntlet_core::contract::tokens::{ECHO_HEADER, ECHOED_HEADER, TokenCheck};
 use gauntlet_core::finding::{NotObserved, PropertyDifference, PropertyValue};
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, names};
@@ -22,14 +22,14 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 /// No token could be signed.
 pub async fn check(
     ctx: &ScenarioContext,
-    keys: &Keys,
+    signer: &Signer<'_>,
     promised: &TokenCheck,
     ports: &[Port<'_>],
 ) -> Result<Option<CheckResult>, Error> {
     let Some(identity) = &promised.identity else { return Ok(None) };
     let check = ctx.check(names::IDENTITY_FROM_TOKEN, identity.promise.as_str());
     let check = check.about(Subject::workload(promised.workload.as_str())).when(Situation::NoFault);
-    let token = promised.header_value(&keys.token(promised, Flaw::None)?);
+    let token = signer.header_value(Flaw::None)?;
     let mut answers = Vec::new();
     for port in ports {
         for path in promised.paths.iter().map(|path| path.as_str()) {

@@ -11,7 +11,7 @@ use super::identity;
 use futures::future::join_all;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::ready;
-use gauntlet_cluster::tokens::{self, Flaw, Keys};
+use gauntlet_cluster::tokens::{self, Flaw, Keys, Signer};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::tokens::TokenCheck;
 use gauntlet_core::duration::HumanDuration;
@@ -114,9 +114,10 @@ async fn check_tokens(ctx: &ScenarioContext, keys: &Keys, promised: &TokenCheck)
         pods.iter().map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect();
     let ports: Vec<Port<'_>> =
         pods.iter().map(|(namespace, pod)| Port { namespace, pod, number: promised.port }).collect();
-    let has_key = !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty();
-    let required = judge(&check, &ask_all(ctx, keys, promised, has_key, &ports).await?);
-    Ok([required].into_iter().chain(identity::check(ctx, keys, promised, &ports).await?).collect())
+    let has_key = promised.secret.is_some() || !tokens::changed(ctx.deployed_objects(), &keys.published()).is_empty();
+    let signer = Signer::of(ctx.access(), ctx.deployment(), promised).await?;
+    let required = judge(&check, &ask_all(ctx, &signer, promised, has_key, &ports).await?);
+    Ok([required].into_iter().chain(identity::check(ctx, &signer, promised, &ports).await?).collect())
 }
 
 /// Tests the entries of one Gateway through an Envoy in its place.
@@ -136,7 +137,8 @@ async fn check_gateway(
     for &promised in promised {
         let ports = [proxy.port(gateway::PORT)];
         // Only the control is awaited. If it never gets an answer, the requests below show that.
-        let valid = promised.header_value(&keys.token(promised, Flaw::None)?);
+        let signer = Signer::of(ctx.access(), ctx.deployment(), promised).await?;
+        let valid = signer.header_value(Flaw::None)?;
         let header = Some((promised.header.as_str(), valid.as_str()));
         let path = promised.paths.first().map_or("/", |path| path.as_str());
         let look = async || match forward::status(ctx.access(), ports[0], path, header, ANSWERS_WITHIN).await {
@@ -145,9 +147,9 @@ async fn check_gateway(
             Err(error) => Err(error.message),
         };
         let _ = ctx.poll_until(&format!("an answer on {path}"), ADMITTED_WITHIN, look).await;
-        let asked = ask_all(ctx, keys, promised, true, &ports).await?;
+        let asked = ask_all(ctx, &signer, promised, true, &ports).await?;
         results.push(judge(&check_of(ctx, promised), &asked));
-        results.extend(identity::check(ctx, keys, promised, &ports).await?);
+        results.extend(identity::check(ctx, &signer, promised, &ports).await?);
     }
     proxy.remove().await?;
     Ok(results)
@@ -156,14 +158,14 @@ async fn check_gateway(
 /// Requests every path at every port, without a token and with each of [`flaws`].
 async fn ask_all(
     ctx: &ScenarioContext,
-    keys: &Keys,
+    signer: &Signer<'_>,
     promised: &TokenCheck,
     has_key: bool,
     ports: &[Port<'_>],
 ) -> Result<Vec<Exchange>, Error> {
     let mut headers = vec![(None, None)];
     for flaw in flaws(promised, has_key) {
-        headers.push((Some(flaw), Some(promised.header_value(&keys.token(promised, flaw)?))));
+        headers.push((Some(flaw), Some(signer.header_value(flaw)?)));
     }
     let free = Semaphore::new(AT_ONCE);
     let mut asking = Vec::new();
@@ -178,11 +180,12 @@ async fn ask_all(
     Ok(join_all(asking).await)
 }
 
-/// The tokens to try. A valid one exists only if the deployment trusts the run's key as the issuer's.
+/// The tokens to try. A valid one exists only if the run has a key that the deployment trusts.
 fn flaws(promised: &TokenCheck, has_key: bool) -> Vec<Flaw> {
     let all = [Flaw::None, Flaw::Expired, Flaw::ForeignSignature, Flaw::OtherIssuer, Flaw::OtherAudience];
     let is_tried = |flaw: &Flaw| match flaw {
         Flaw::None => has_key,
+        Flaw::OtherIssuer => promised.issuer.is_some(),
         Flaw::OtherAudience => promised.audience.is_some(),
         _ => true,
     };

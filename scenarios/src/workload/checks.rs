@@ -343,7 +343,7 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
     // Otherwise their promise would hold because its other endpoints answer.
     for endpoint in ctx.endpoints_without_address.iter() {
         let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
-        let why = Finding::message(format!("no controller has published an address for {}", endpoint.host()));
+        let why = Finding::not_observed(NotObserved::NoAddress { host: endpoint.host().to_owned() });
         ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
     }
     let Some(history) = histories.of(SERVICES) else { return vec![] };

@@ -107,6 +107,8 @@ pub struct Placement {
     pub settled_within: Option<HumanDuration>,
     /// Service addresses by endpoint name. DNS is not part of a deployment, so clients do not depend on it.
     pub addresses: BTreeMap<String, String>,
+    /// The header with a valid token and its value, for each entry of the contract's `tokens`.
+    pub tokens: BTreeMap<String, (String, String)>,
 }
 
 /// The load that a fleet's clients generate.

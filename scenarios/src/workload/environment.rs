@@ -1,7 +1,6 @@
 //! A client's configuration, as environment variables. Secrets are passed by reference only.
 
 use super::clients::{Client, Placement};
-use gauntlet_cluster::tokens::{self, Flaw};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
 use gauntlet_core::contract::store::{Store, StoreKind};
@@ -22,7 +21,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
         let secret = client.secret(deployment, secret).copy_name();
         json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}})
     };
-    let mut variables = vec![value("GAUNTLET_WORKLOAD", settings(deployment, client, placement).to_string())];
+    let mut variables = vec![value("GAUNTLET_WORKLOAD", settings(client, placement).to_string())];
     match client {
         Client::Redis(store) => {
             let scheme = if store.client_tls.is_some() { "rediss" } else { "redis" };
@@ -65,7 +64,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
             variables.extend(tls("NATS", store));
         }
         Client::Jobs(pipeline) => {
-            if let Some((_, token)) = token_of(deployment, pipeline) {
+            if let Some((_, token)) = token_of(placement, pipeline) {
                 variables.push(value("API_KEY", token));
             }
             if let Some(key) = &pipeline.key {
@@ -77,7 +76,7 @@ pub fn environment(deployment: Deployment<'_>, client: &Client<'_>, placement: &
     variables
 }
 
-fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placement) -> Value {
+fn settings(client: &Client<'_>, placement: &Placement) -> Value {
     let mut settings = json!({
         "client": placement.pod_name(client),
         "history_dir": "/history",
@@ -104,8 +103,7 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
             let Pipeline { submit_url, status_url, final_states, key_header, .. } = pipeline;
             settings["pipeline"] =
                 json!({"submit_url": submit_url, "status_url": status_url, "final_states": final_states});
-            if let Some(header) =
-                token_of(deployment, pipeline).map(|(header, _)| header).or_else(|| key_header.clone())
+            if let Some(header) = token_of(placement, pipeline).map(|(header, _)| header).or_else(|| key_header.clone())
             {
                 settings["pipeline"]["key_header"] = header.into();
             }
@@ -121,7 +119,7 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
                 json!({
                     "name": endpoint.name, "url": endpoint.url, "address": address, "expect": endpoint.expect,
                     "fails_on_server_errors": endpoint.is_from_contract, "pause_ms": pause_ms,
-                    "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| token(deployment, name)),
+                    "certificate": endpoint.certificate, "header": endpoint.token.as_ref().and_then(|name| placement.tokens.get(name)),
                 })
             };
             settings["op_timeout_ms"] = json!(CLIENTS_WAIT.0.as_millis() as u64);
@@ -131,16 +129,8 @@ fn settings(deployment: Deployment<'_>, client: &Client<'_>, placement: &Placeme
     settings
 }
 
-fn token_of(deployment: Deployment<'_>, pipeline: &Pipeline) -> Option<(String, String)> {
-    token(deployment, pipeline.token.as_ref()?.as_str())
-}
-
-/// The header with a valid token for that entry of the contract's `tokens`, and its value.
-fn token(deployment: Deployment<'_>, name: &str) -> Option<(String, String)> {
-    let check = deployment.tokens().find(|check| check.name.value == name)?;
-    // If no token can be created, the refused requests show that it is missing.
-    let token = tokens::own().and_then(|keys| keys.token(check, Flaw::None)).ok()?;
-    Some((check.header.clone(), check.header_value(&token)))
+fn token_of(placement: &Placement, pipeline: &Pipeline) -> Option<(String, String)> {
+    placement.tokens.get(pipeline.token.as_ref()?.as_str()).cloned()
 }
 
 fn tls(prefix: &str, store: &Store) -> Vec<Value> {
@@ -168,6 +158,7 @@ mod tests {
             seed: Seed(1),
             settled_within: None,
             addresses: Default::default(),
+            tokens: [("user".into(), ("Authorization".into(), "Bearer t".into()))].into(),
         };
         for (system, header, has_key) in [
             ("cordum", json!("X-API-Key"), true),
@@ -178,7 +169,7 @@ mod tests {
             let deployment = contract.deployment(None).unwrap();
             let pipeline = deployment.pipelines().next().unwrap();
             let client = Client::Jobs(pipeline);
-            let configured = &settings(deployment, &client, &placement)["pipeline"];
+            let configured = &settings(&client, &placement)["pipeline"];
             assert_eq!(configured["status_url"], pipeline.status_url, "{system}");
             assert_eq!(configured["final_states"], json!(pipeline.final_states), "{system}");
             assert_eq!(configured["key_header"], header, "{system}");

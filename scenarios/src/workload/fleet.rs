@@ -9,12 +9,13 @@ use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
+use gauntlet_cluster::tokens::{Flaw, Signer};
 use gauntlet_core::Error;
 use gauntlet_core::checks::{CheckInput, Checked};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::history::{History, OperationGroup};
+use gauntlet_core::history::{Entry, History, OperationGroup};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::histories::{self, ClientHistories};
 use k8s_openapi::api::core::v1::{Namespace, Secret, Service};
@@ -59,6 +60,19 @@ pub struct Histories {
 }
 
 impl Histories {
+    /// The history of a client that ran in this process. It is saved and reported like those of a fleet.
+    ///
+    /// # Errors
+    /// The entries are no history, or it cannot be saved.
+    pub fn of_entries(ctx: &ScenarioContext, client: &str, entries: Vec<Entry>) -> Result<Self, Error> {
+        let text: String = entries.iter().map(|entry| format!("{}\n", json!(entry))).collect();
+        let file = histories::write(&ctx.folder, client, &ctx.redactor.lines(&text))?;
+        let history = History::from_entries(entries).with_context(|| format!("the history of {client} is damaged"))?;
+        ctx.client_series(client, "fault", &history);
+        let by_client = [(client.to_owned(), (file, history))].into();
+        Ok(Self { stream: String::new(), load: Load::every_ms(0), by_client })
+    }
+
     /// The history of the client of that store or pipeline.
     pub fn of(&self, name: &str) -> Option<&History> {
         self.by_client.get(name).map(|(_, history)| history)
@@ -108,7 +122,8 @@ impl<'a> Fleet<'a> {
         let image = ctx.cluster().agent_image().to_owned();
         let (run, fleet) = (ctx.run.clone(), format!("{}-{part}", ctx.slug()));
         let addresses = if load.services { addresses(ctx).await? } else { BTreeMap::new() };
-        let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses };
+        let tokens = valid_tokens(ctx).await?;
+        let placement = Placement { run, fleet, node, image, load, seed: ctx.seed, settled_within, addresses, tokens };
         let fleet = Self { ctx, clients, placement, part: part.to_owned() };
         let mut objects = pods::policies(ctx.deployment(), &fleet.clients);
         if load.services {
@@ -389,6 +404,16 @@ pub async fn secret_copies(
             "metadata": {"name": secret.copy_name(), "namespace": placement.namespace()}}))
     }))
     .await
+}
+
+/// The header with a valid token and its value, for each entry of the contract's `tokens`.
+pub(super) async fn valid_tokens(ctx: &ScenarioContext) -> Result<BTreeMap<String, (String, String)>, Error> {
+    let mut tokens = BTreeMap::new();
+    for check in ctx.deployment().tokens() {
+        let value = Signer::of(ctx.access(), ctx.deployment(), check).await?.header_value(Flaw::None)?;
+        tokens.insert(check.name.value.clone(), (check.header.clone(), value));
+    }
+    Ok(tokens)
 }
 
 /// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.

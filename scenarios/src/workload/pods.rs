@@ -125,6 +125,7 @@ mod tests {
             seed: Seed(1),
             settled_within: None,
             addresses: BTreeMap::new(),
+            tokens: Default::default(),
         }
     }
 

@@ -52,6 +52,7 @@ impl<'a> Tool<'a> {
             seed: ctx.seed,
             settled_within: None,
             addresses: BTreeMap::new(),
+            tokens: super::fleet::valid_tokens(ctx).await?,
         };
         let mut objects = pods::policies(ctx.deployment(), std::slice::from_ref(client));
         objects.push(pods::namespace(&placement));

@@ -14,6 +14,7 @@ pub fn dispatch() -> Option<ExitCode> {
     let arguments = cordum_standins::standin_arguments()?;
     Some(match &arguments[..] {
         [service] if service == kosmos_standins::ROLLOUTS_CONTROLLER => kosmos_standins::run_rollouts_controller(),
+        [service] if service == nexus_standins::RUNTIME => nexus_standins::run_runtime(),
         _ => cordum_standins::dispatch(arguments),
     })
 }

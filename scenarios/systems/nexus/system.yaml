@@ -1,6 +1,6 @@
 # What the Nexus Runtime's deployment document promises, as data. It began as what `gauntlet init` proposed from
 # deploy/base; each entry was then checked against the document, and what that does not say was removed. The label of the pods, the
-# name JWT_SECRET and the time limits, which it omits, were chosen here.
+# name JWT_SECRET, the protected path and the time limits, which it omits, were chosen here.
 name: nexus
 title: Nexus Runtime
 document: nexus.md
@@ -30,8 +30,9 @@ promises:
   - id: security
     says: Pods run as a user without rights, without capabilities and with a read-only root
     reference: nexus.md, Service Account and Security Context
+  # `troubleshooting.probes` has the restart.
   - id: liveness
-    says: A runtime that does not answer /health is restarted
+    says: The liveness probe asks for /health on the HTTP port
     reference: nexus.md, Pod Specification and Probes
   - id: metrics
     says: Annotations tell Prometheus to scrape /metrics on 3000
@@ -40,6 +41,10 @@ promises:
     says: The runtime has its settings from a ConfigMap and the JWT secret from a Secret
     reference: nexus.md, Environment Variables and Configuration
     enforcedBy: nexus-runtime
+  - id: authentication
+    says: Protected endpoints need a JWT that is signed with the JWT secret
+    reference: nexus.md, Security Hardening
+    enforcedBy: nexus-runtime
   - id: updates
     says: Rolling updates replace pods
     reference: nexus.md, Deployment Strategy and Scaling
@@ -47,7 +52,7 @@ promises:
   - id: troubleshooting.probes
     says: Pods fail their readiness and are restarted where /health is not available
     reference: nexus.md, Troubleshooting Guide
-  # Only the real program reads tokens. The manifests show whether it gets its secret.
+  # `authentication` has the requests without the header.
   - id: troubleshooting.authentication
     says: Authentication fails where the JWT secret is not present or the Authorization header is missing
     reference: nexus.md, Troubleshooting Guide
@@ -70,10 +75,19 @@ prerequisites:
       namespace: nexus-runtime
       values: {JWT_SECRET: {random-hex: 32}}
 
-# The image is not public, so a stand-in that answers on its ports runs in its place.
+# The image is not public, so the program in standins/ runs in its place. With the real image, `/execute/report` has to be replaced
+# by one of its protected paths.
 images:
   - name: nexus-runtime
-    runs: {listener: [3000, 3001]}
+    runs: {standin: nexus-runtime}
+
+tokens:
+  - name: user
+    workload: nexus-runtime
+    port: 3000
+    paths: [/execute/report]
+    secret: {secret: nexus-runtime-secrets, key: JWT_SECRET}
+    promise: authentication
 
 security:
   - name: hardened
@@ -347,9 +361,15 @@ troubleshooting:
 steadyState:
   within: 5m
 
-# The document has no time limit for a node drain.
 endpoints:
+  - name: executions
+    url: http://nexus-runtime.nexus-runtime.svc:3000/execute/report
+    token: user
+    expect: 200
+    promise: inventory
   - {name: panels, url: 'ws://nexus-runtime.nexus-runtime.svc:3001/panels', promise: inventory}
+
+# The document has no time limit for a node drain.
 objectives:
   drain:
     within: 5m

@@ -137,6 +137,74 @@ pub trait ApiLifecycle: Send + Sync {
     async fn start_api(&self) -> Result<(), Error>;
 }
 
+/// A control plane of three or more nodes, each with an etcd member, can be killed node by node, and restored from a
+/// snapshot. No operation needs the Kubernetes API, and all are idempotent.
+#[async_trait]
+pub trait ControlPlane: Send + Sync {
+    /// The nodes of the control plane.
+    fn nodes(&self) -> &[String];
+
+    /// The status of the etcd member on a node; `None` if it does not run.
+    ///
+    /// # Errors
+    /// The node refuses, or the member runs and does not answer.
+    async fn member(&self, node: &str) -> Result<Option<EtcdMember>, Error>;
+
+    /// Asks the etcd leader on `node` to hand over to the member with that id.
+    ///
+    /// # Errors
+    /// The member on that node is not the leader, or does not answer.
+    async fn move_leader(&self, node: &str, to: u64) -> Result<(), Error>;
+
+    /// Kills the kubelet, etcd, API server, controller manager and scheduler of a node without notice. Its other pods
+    /// keep running.
+    ///
+    /// # Errors
+    /// The node refuses.
+    async fn kill(&self, node: &str) -> Result<(), Error>;
+
+    /// Lets them start again.
+    ///
+    /// # Errors
+    /// The node refuses.
+    async fn start(&self, node: &str) -> Result<(), Error>;
+
+    /// Saves a snapshot of etcd for [`ControlPlane::restore`], in place of an earlier one.
+    ///
+    /// # Errors
+    /// A member does not run, or etcd refuses.
+    async fn save_snapshot(&self) -> Result<(), Error>;
+
+    /// Kills the control plane on all nodes and deletes the data of its etcd.
+    ///
+    /// # Errors
+    /// There is no snapshot, and nothing was changed; or a node refuses.
+    async fn delete_data(&self) -> Result<(), Error>;
+
+    /// Whether the etcd member on a node has data.
+    ///
+    /// # Errors
+    /// The node refuses.
+    async fn has_data(&self, node: &str) -> Result<bool, Error>;
+
+    /// Restores all members from the snapshot if any has lost its data, and lets the control plane start on all nodes.
+    ///
+    /// # Errors
+    /// A node refuses.
+    async fn restore(&self) -> Result<(), Error>;
+}
+
+/// What an etcd member reports about itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct EtcdMember {
+    pub cluster: u64,
+    pub id: u64,
+    /// The id of its leader; 0 if it has none.
+    pub leader: u64,
+    /// The last revision that it has.
+    pub revision: u64,
+}
+
 /// The egress traffic of nodes can be shaped.
 #[async_trait]
 pub trait NodeNetwork: Send + Sync {

@@ -18,7 +18,7 @@ use crate::images::AGENT_IMAGE;
 use crate::progress::Progress;
 use crate::traffic::OutsideHost;
 use async_trait::async_trait;
-use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
+use beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::finding::Delay;
@@ -145,6 +145,15 @@ pub trait Provider: Send + Sync {
     /// It is there but cannot be reached.
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error>;
 
+    /// Brings back a control plane that a fault has stopped: [`Provider::find`] needs the cluster's API. Does nothing
+    /// if there is no such cluster.
+    ///
+    /// # Errors
+    /// A node refuses, or the API does not come back.
+    async fn restore_control_plane(&self, _id: &str) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Removes everything that exists of a cluster, even a partly launched one.
     ///
     /// # Errors
@@ -246,6 +255,12 @@ pub trait Cluster: Send + Sync {
     }
 
     /// # Errors
+    /// Without [`Capability::StopControlPlane`].
+    fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
+        Err(unsupported(Capability::StopControlPlane))
+    }
+
+    /// # Errors
     /// Without [`Capability::NodeNetwork`].
     fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {
         Err(unsupported(Capability::NodeNetwork))
@@ -287,6 +302,10 @@ pub struct Diagnostics {
     /// The cluster's packet forwarding rules; `None` if only its nodes know them.
     pub network_rules: Option<Result<String, Error>>,
 }
+
+/// Why a cluster lacks [`Capability::StopControlPlane`].
+pub const NO_CONTROL_PLANE: &str =
+    "it takes a cluster of the run with three control plane nodes: --cluster kind --kind-config three-control-planes";
 
 fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))

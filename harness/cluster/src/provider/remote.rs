@@ -1,9 +1,9 @@
 //! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
 //! (where allowed), and its backend.
 
-use super::beyond_api::{Containers, NodeLifecycle, NodeNetwork, Traffic};
+use super::beyond_api::{Containers, ControlPlane, NodeLifecycle, NodeNetwork, Traffic};
 use super::kubeconfig::nodes::Nodes;
-use super::{Cluster, Diagnostics, unsupported};
+use super::{Cluster, Diagnostics, NO_CONTROL_PLANE, unsupported};
 use crate::access::Access;
 use crate::node_agent::NodeAgents;
 use async_trait::async_trait;
@@ -20,6 +20,11 @@ pub trait ClusterBackend: Send + Sync {
 
     /// As [`Cluster::node_lifecycle`], if the backend controls the nodes.
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
+        None
+    }
+
+    /// As [`Cluster::control_plane`], if the backend controls it.
+    fn control_plane(&self) -> Option<&dyn ControlPlane> {
         None
     }
 
@@ -78,6 +83,7 @@ impl Cluster for RemoteCluster {
             (Capability::HoldContainer, by_agents),
             (Capability::ShapeNetwork, by_agents),
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
+            (Capability::StopControlPlane, self.backend.control_plane().is_some()),
             (Capability::NodeNetwork, self.backend.node_network().is_some()),
             (Capability::EnterPods, true),
             (Capability::RestoreData, true),
@@ -103,6 +109,7 @@ impl Cluster for RemoteCluster {
             Capability::StopNode | Capability::NodeNetwork => Some("this provider cannot stop nodes".to_owned()),
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::StopApi => Some("this provider cannot stop and restart the API server".to_owned()),
+            Capability::StopControlPlane => Some(NO_CONTROL_PLANE.to_owned()),
             Capability::LoadPods => Some("this provider cannot simulate CPU load on pods".to_owned()),
             Capability::MeasureProcessors => Some("its nodes may run on other machines".to_owned()),
             Capability::EnforcePolicies
@@ -142,6 +149,10 @@ impl Cluster for RemoteCluster {
 
     fn node_lifecycle(&self) -> Result<&dyn NodeLifecycle, Error> {
         self.backend.node_lifecycle().ok_or_else(|| unsupported(Capability::StopNode))
+    }
+
+    fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {
+        self.backend.control_plane().ok_or_else(|| unsupported(Capability::StopControlPlane))
     }
 
     fn node_network(&self) -> Result<&dyn NodeNetwork, Error> {

@@ -59,6 +59,10 @@ impl Deployment<'_> {
         let traefik = self.objects().filter(of_traefik).map(|it| (Some(&it.promise), "ingress.routes"));
         let scaling = ["autoscaler.load", "autoscaler.scale-down"];
         let autoscalers = self.autoscalers().flat_map(|it| scaling.map(|name| (it.promise.as_ref(), name)));
+        let pace = self.objects().filter(|it| it.scaling_rules("scaleUp").is_some());
+        let pace = pace.map(|it| (Some(&it.promise), "autoscaler.load"));
+        let scale_down = self.objects().filter(|it| it.scaling_rules("scaleDown").is_some());
+        let scale_down = scale_down.map(|it| (Some(&it.promise), "autoscaler.scale-down"));
         let symptoms = self.troubleshooting().map(|it| (Some(&it.promise), "troubleshooting.symptoms"));
         let procedures = self.procedures().map(|it| (Some(&it.promise), "procedures.printed"));
         let canaries = self.canaries().map(|it| (Some(&it.promise), "release.canary"));
@@ -71,6 +75,8 @@ impl Deployment<'_> {
             .chain(unlisted)
             .chain(traefik)
             .chain(autoscalers)
+            .chain(pace)
+            .chain(scale_down)
             .chain(symptoms)
             .chain(procedures)
             .chain(canaries)
@@ -125,7 +131,10 @@ impl Deployment<'_> {
             Some((Some(&it.promise), judges_of_store(&store.kind).0))
         });
         let judged = endpoints.chain(rollouts).chain(pipelines).chain(quorums).chain(kept).chain(zones).chain(drain);
-        judged.chain(jobs).chain(events).chain(failovers).chain(consensus).collect()
+        let control_plane = self.control_plane().into_iter().flat_map(|it| {
+            [(Some(&it.promise), "control-plane.member-loss"), (it.restore_promise.as_ref(), "control-plane.restore")]
+        });
+        judged.chain(jobs).chain(events).chain(failovers).chain(consensus).chain(control_plane).collect()
     }
 }
 

@@ -44,3 +44,12 @@ pub struct ObjectFields {
     #[serde(default)]
     pub overlays: Only,
 }
+
+impl ObjectFields {
+    /// The `scaleUp` or `scaleDown` rules of `spec.behavior`, if this entry promises them of an autoscaler.
+    pub fn scaling_rules(&self, direction: &str) -> Option<&Value> {
+        let is_autoscaler = self.kind.value == "HorizontalPodAutoscaler" && !self.absent;
+        let rules = [&self.exactly, &self.has].map(|fields| &fields["spec"]["behavior"][direction]);
+        rules.into_iter().find(|rules| is_autoscaler && rules.is_object())
+    }
+}

@@ -92,6 +92,8 @@ pub struct Objectives {
     pub drain: Option<Drain>,
     #[serde(default)]
     pub jobs: Option<Jobs>,
+    #[serde(default)]
+    pub control_plane: Option<ControlPlane>,
 }
 
 /// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
@@ -357,6 +359,20 @@ pub struct Unavailability {
     /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
     #[serde(default, rename = "cutAtMost")]
     pub cut_at_most: Option<u64>,
+}
+
+/// How the cluster's own control plane survives the loss of its nodes, each of which has a member of its etcd.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct ControlPlane {
+    /// The longest time in which the API accepts no write after the etcd leader was lost.
+    pub resumes_within: HumanDuration,
+    /// The time for the control plane to be complete and current again, from when its lost nodes may start.
+    pub whole_within: HumanDuration,
+    pub promise: Ref,
+    /// The promise that the cluster can be restored from a snapshot of its etcd, within `whole_within`.
+    #[serde(default)]
+    pub restore_promise: Option<Ref>,
 }
 
 /// The limits for jobs under any single disruption.

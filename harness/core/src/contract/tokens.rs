@@ -1,6 +1,7 @@
 //! Requests that require a valid token (a JWT), and the criteria for validity.
 
 use super::model::{Only, Ref};
+use super::store::SecretKey;
 use crate::yaml::Located;
 use serde::Deserialize;
 
@@ -30,13 +31,18 @@ pub struct TokenCheck {
     /// The header that carries the token: with the prefix `Bearer` in `Authorization`, bare in any other header.
     #[serde(default = "authorization")]
     pub header: String,
-    /// The claim `iss`.
-    pub issuer: String,
+    /// The claim `iss`. Without it, tokens of any issuer are valid.
+    #[serde(default)]
+    pub issuer: Option<String>,
     /// The claim `aud`. Without it, tokens for any audience are valid.
     #[serde(default)]
     pub audience: Option<String>,
     /// The location of the issuer's keys (JWKS), as configured in the program that verifies tokens.
-    pub keys: Located<String>,
+    #[serde(default)]
+    pub keys: Option<Located<String>>,
+    /// In place of `keys`: the shared secret that signs tokens (HS256), in the workload's namespace.
+    #[serde(default)]
+    pub secret: Option<SecretKey>,
     /// How the program learns whose token it was.
     #[serde(default)]
     pub identity: Option<Identity>,

@@ -17,6 +17,8 @@ pub enum NotObserved {
     RunsNotReported,
     /// The contract names a Service that the manifests do not have.
     NoSuchService,
+    /// No controller has published an address for the host of an endpoint.
+    NoAddress { host: String },
     /// No other member of a store reported its view.
     NoMemberAnswered,
     /// The members of a store name replicas at these addresses, which no pod has.

@@ -20,6 +20,8 @@ pub fn fault(description: &FaultDescription) -> String {
         }
         D::ApiOutage { pods } if pods.is_empty() => "stop the API server".to_owned(),
         D::ApiOutage { pods } => format!("force-delete {} and stop the API server", pods.join(", ")),
+        D::ControlPlaneOutage { nodes } => format!("kill etcd and the control plane on {}", nodes.join(" and ")),
+        D::LoseControlPlaneData => "kill the whole control plane and delete the data of its etcd".to_owned(),
         D::ShapeNode { node, effect } => disturb(&format!("the egress traffic of {node}"), *effect),
         D::Cordon { node } => format!("cordon {node}"),
         D::Traffic(TrafficFault { from, to, both_ways, ports, effect }) => {

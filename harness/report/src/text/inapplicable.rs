@@ -60,6 +60,8 @@ fn not_in_contract(entry: ContractEntry) -> &'static str {
         ContractEntry::ClientCertificates => "the contract promises no store whose clients have certificates",
         ContractEntry::Conformance => "the contract promises nothing that manifests alone show",
         ContractEntry::Connections => "the contract does not say how many PostgreSQL connections pods keep open",
+        ContractEntry::ControlPlane => "this overlay promises nothing about the cluster's control plane",
+        ContractEntry::ControlPlaneRestore => "this overlay promises no restore of the cluster's control plane",
         ContractEntry::DatabaseMigration => "the contract names no image that migrates a database",
         ContractEntry::Drain => "the contract promises nothing about draining nodes",
         ContractEntry::Migrations => "the contract has no `migrations` to this overlay",

@@ -15,6 +15,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
             "the status of jobs has no `runs`, which would show that a kill interrupted one"
         }
         NotObserved::NoSuchService => "the manifests have no such Service",
+        NotObserved::NoAddress { host } => return format!("no controller has published an address for {host}"),
         NotObserved::NoMemberAnswered => "no other node reported its view of the cluster",
         NotObserved::BusyMachine { every_us, intended_us } => {
             let (every, intended) = (milliseconds(*every_us), milliseconds(*intended_us));

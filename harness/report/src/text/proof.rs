@@ -38,6 +38,10 @@ pub fn observed(observed: &Observed) -> String {
         }
         Observed::ApiRefuses { message } => format!("the API server refuses a new connection: {message}"),
         Observed::ApiBack => "the API server is ready, nodes renew their leases, and watches are current".to_owned(),
+        Observed::ControlPlaneMembers { nodes, are_running } => {
+            format!("etcd {} on {}", if *are_running { "runs" } else { "does not run" }, list(nodes))
+        }
+        Observed::ControlPlaneDataGone { members } => format!("none of the {members} etcd members runs or has data"),
         Observed::Cut { connections, dropped } => {
             format!("{}; packets dropped: {}", unanswered(connections), count(*dropped))
         }
@@ -239,6 +243,8 @@ mod tests {
                 "containers start again on n1, but x waits",
             ),
             (Observed::ApiRefuses { message: "refused".into() }, "the API server refuses a new connection: refused"),
+            (Observed::ControlPlaneMembers { nodes: vec!["a".into()], are_running: false }, "etcd does not run on a"),
+            (Observed::ControlPlaneDataGone { members: 3 }, "none of the 3 etcd members runs or has data"),
             (Observed::ApiBack, "the API server is ready, nodes renew their leases, and watches are current"),
             (Observed::PacketsDropped { dropped: 3, of: 40 }, "packets dropped: 3 of 40"),
             (

@@ -1,9 +1,10 @@
 //! The capabilities of a running kind cluster, implemented through Docker.
 
+use super::control_plane::StaticPods;
 use super::{Kind, cluster_name, ingress, outage, shaping};
 use crate::access::Access;
 use crate::provider::Provider;
-use crate::provider::beyond_api::{NodeLifecycle, NodeNetwork};
+use crate::provider::beyond_api::{ControlPlane, NodeLifecycle, NodeNetwork};
 use crate::provider::remote::ClusterBackend;
 use crate::traffic::{Counters, Effect};
 use async_trait::async_trait;
@@ -14,6 +15,8 @@ use std::path::PathBuf;
 pub(super) struct KindBackend {
     pub by: Kind,
     pub docker: PathBuf,
+    /// `None` if the control plane does not survive the loss of a node.
+    pub control_plane: Option<StaticPods>,
 }
 
 #[async_trait]
@@ -24,6 +27,10 @@ impl ClusterBackend for KindBackend {
 
     fn node_network(&self) -> Option<&dyn NodeNetwork> {
         Some(self)
+    }
+
+    fn control_plane(&self) -> Option<&dyn ControlPlane> {
+        self.control_plane.as_ref().map(|it| it as &dyn ControlPlane)
     }
 
     fn is_on_this_machine(&self) -> bool {

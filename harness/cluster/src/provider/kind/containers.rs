@@ -42,6 +42,10 @@ impl Container {
         Some(Self { name: words.next()?, state: words.next()?, role: words.next().unwrap_or_default() })
     }
 
+    pub fn is_control_plane(&self) -> bool {
+        self.role == "control-plane"
+    }
+
     /// The command that gets the container running.
     fn remedy(&self) -> String {
         format!("docker {} {}", if self.state == "paused" { "unpause" } else { "start" }, self.name)
@@ -77,7 +81,7 @@ pub async fn ports(docker: &Path, name: &str) -> Result<String, Error> {
 /// # Errors
 /// None is running: their states, and the commands that start them.
 pub fn can_answer(name: &str, containers: &[Container]) -> Result<(), Error> {
-    let leading: Vec<&Container> = containers.iter().filter(|container| container.role == "control-plane").collect();
+    let leading: Vec<&Container> = containers.iter().filter(|container| container.is_control_plane()).collect();
     if leading.iter().any(|container| container.state == "running") {
         return Ok(());
     }

@@ -5,7 +5,7 @@
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
-//!   [`shaping`]: shaping their traffic
+//!   [`shaping`]: shaping their traffic; [`control_plane`]: killing and restoring etcd and the API servers
 //! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
 //!   [`creator`]: the processes that create it
 //! - [`orphans`]: clusters that exist in Docker but have no record
@@ -14,6 +14,7 @@ mod backend;
 pub mod base;
 mod command;
 mod containers;
+mod control_plane;
 mod creator;
 mod ingress;
 pub mod load;
@@ -24,22 +25,26 @@ mod record;
 mod shaping;
 pub mod topology;
 
+use super::beyond_api::ControlPlane;
 use super::kubeconfig::nodes;
 use super::remote::RemoteCluster;
 use super::{Cluster, ClusterSpec, Provider, discovery, run_of};
-use crate::access::Access;
+use crate::access::{Access, Readiness};
 use crate::images;
 use crate::node_agent::NodeAgents;
+use crate::poll::poll_until;
 use crate::progress::Logged;
 use crate::view::View;
 use async_trait::async_trait;
 use backend::KindBackend;
 use command::Call;
+use control_plane::StaticPods;
 use creator::Ending;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Contract, Error};
 use k8s_openapi::api::core::v1::Node;
+use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use load::Agent;
 use programs::{Programs, Version};
@@ -161,6 +166,9 @@ impl Kind {
         let list = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
         let nodes = nodes::choose_of_own(&list.items);
         let found = discovery::discover(&access, &nodes).await;
+        let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
+        let record = Record::of(&self.state_dir, &id);
+        let control_plane = StaticPods::on(with_etcd.map(ResourceExt::name_any).collect(), &programs.docker, &record);
         Ok(RemoteCluster {
             id,
             access,
@@ -169,7 +177,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { by: self.clone(), docker: programs.docker.clone() }),
+            backend: Box::new(KindBackend { by: self.clone(), docker: programs.docker.clone(), control_plane }),
         })
     }
 
@@ -284,6 +292,25 @@ impl Provider for Kind {
         let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
         let agents = NodeAgents::find(&access, run_of(id)).await?;
         Ok(Some(Box::new(self.running(&programs, id.to_owned(), access, agents).await?)))
+    }
+
+    async fn restore_control_plane(&self, id: &str) -> Result<(), Error> {
+        let record = Record::of(&self.state_dir, id);
+        if !record.exists() {
+            return Ok(());
+        }
+        let programs = self.programs(topology::ANY_KIND).await?;
+        let found = containers::of(&programs.docker, &cluster_name(id)).await?;
+        let with_etcd = found.into_iter().filter(containers::Container::is_control_plane).map(|it| it.name).collect();
+        let Some(control_plane) = StaticPods::on(with_etcd, &programs.docker, &record) else { return Ok(()) };
+        control_plane.restore().await?;
+        let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
+        let look = async || match access.readiness().await {
+            Readiness::Ready => Ok(()),
+            Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => Err(why),
+        };
+        let ready = poll_until(&Logged, "the API server to be ready", self.ready_within, look).await;
+        ready.map_err(|late| Error::harness(late.to_string()))
     }
 
     async fn discard(&self, id: &str) -> Result<(), Error> {

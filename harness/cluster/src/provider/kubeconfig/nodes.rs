@@ -40,7 +40,7 @@ pub fn choose_of_own(nodes: &[Node]) -> Nodes {
 }
 
 /// The label of nodes that run the control plane.
-const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
+pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
 /// Whether that many nodes have joined, all of them ready.
 ///

@@ -403,6 +403,12 @@ fn tokens(findings: &mut Findings<'_>) {
         if check.paths.is_empty() {
             findings.add(&check.name, format!("`{}` has no `paths` that need a token", check.name.value));
         }
+        if check.keys.is_some() == check.secret.is_some() {
+            findings
+                .add(&check.name, "tokens are verified either with the issuer's `keys` or with a `secret`: give one");
+        } else if check.gateway.is_some() && check.secret.is_some() {
+            findings.add(&check.name, "a Gateway verifies tokens with the issuer's `keys`, not with a `secret`");
+        }
         for path in check.paths.iter().filter(|path| !path.starts_with('/')) {
             findings.add(path, format!("the path `{}` does not begin with a slash", path.value));
         }

@@ -142,6 +142,7 @@ fn promises(findings: &mut Findings<'_>) {
         .chain(c.objectives.failover.iter().map(|x| &x.promise))
         .chain(c.objectives.consensus.iter().map(|x| &x.promise))
         .chain(c.objectives.drain.iter().map(|x| &x.promise))
+        .chain(c.objectives.control_plane.iter().flat_map(|x| std::iter::once(&x.promise).chain(&x.restore_promise)))
         .chain(c.objectives.jobs.iter().map(|x| &x.promise));
     for reference in optional.chain(required) {
         findings.known("promise", reference, &known);
@@ -287,8 +288,9 @@ fn secrets(findings: &mut Findings<'_>) {
         findings.known("certificate's secret", reference, &tls);
     }
     let secrets = names(c.prerequisites.secrets.iter().map(|x| &x.name));
-    let used =
-        (c.stores.iter().filter_map(|s| s.password.as_ref())).chain(c.pipelines.iter().filter_map(|p| p.key.as_ref()));
+    let used = (c.stores.iter().filter_map(|s| s.password.as_ref()))
+        .chain(c.pipelines.iter().filter_map(|p| p.key.as_ref()))
+        .chain(c.tokens.iter().filter_map(|t| t.secret.as_ref()));
     for used in used.filter(|used| !used.in_manifests) {
         findings.known("secret", &used.secret, &secrets);
         if let Some(secret) = c.prerequisites.secrets.iter().find(|s| s.name.value == used.secret.value) {

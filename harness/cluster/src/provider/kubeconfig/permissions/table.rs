@@ -99,6 +99,7 @@ pub fn of(capability: Capability) -> BTreeSet<Need> {
         Capability::StopNode
         | Capability::LoseUnsynced
         | Capability::StopApi
+        | Capability::StopControlPlane
         | Capability::NodeNetwork
         | Capability::EnforcePolicies
         | Capability::LoadPods

@@ -1,0 +1,207 @@
+//! `control-plane.member-loss`: the control plane is killed on the node of its etcd leader, and the API must accept
+//! writes again in time. Then it is killed on enough nodes to lose the quorum, and no write may be acknowledged. The
+//! deployment's Services must answer throughout, and no acknowledged write may be lost.
+
+use super::api_client::{self, ApiClient};
+use super::members::Members;
+use crate::workload::checks::{self, Allowance, Served};
+use crate::workload::{Histories, now_us, start_asking};
+use gauntlet_chaos::control_plane::ControlPlaneOutage;
+use gauntlet_core::checkers::TimeWindow;
+use gauntlet_core::checks::CheckInput;
+use gauntlet_core::checks::input::Writes;
+use gauntlet_core::contract::Deployment;
+use gauntlet_core::contract::objective::ControlPlane;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::event::Phase;
+use gauntlet_core::history::OperationGroup;
+use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::{Control, Error, Info, Proof, Situation, Subject, Unproven, names};
+use gauntlet_engine::{Scenario, ScenarioContext};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+/// Acknowledged writes that show that the API works.
+const AT_WORK: u64 = 50;
+
+/// Four times as long as the client needs for them.
+const AT_WORK_WITHIN: Duration = Duration::from_secs(45);
+
+/// Duration of the quorum loss: a parameter of the fault, not a timeout. Leaders give up their lease after 15 s,
+/// liveness probes fail after 30 s by default, and the leases of nodes count as expired after 50 s.
+const WITHOUT_QUORUM_FOR: Duration = Duration::from_secs(60);
+
+pub struct ControlPlaneMemberLoss;
+
+fn objective(deployment: Deployment<'_>) -> Result<&ControlPlane, Inapplicable> {
+    deployment.control_plane().ok_or(Inapplicable::NotInContract { entry: ContractEntry::ControlPlane })
+}
+
+impl Scenario for ControlPlaneMemberLoss {
+    fn info(&self) -> Info {
+        Info {
+            name: "control-plane.member-loss",
+            summary: "the cluster's etcd loses its leader, then its quorum: the API accepts writes, then none, and Services answer",
+            needs: &[ControlPlaneOutage::NEEDS],
+            cluster: ClusterNeed::Shared,
+            deadline: HumanDuration::from_secs(1500),
+        }
+    }
+
+    fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
+        objective(deployment).map(drop)
+    }
+
+    async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        let others = OnceLock::new();
+        let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
+        let objective =
+            objective(ctx.deployment()).map_err(|_| Error::harness("no objective for the control plane"))?;
+        let members = Members::of(ctx, objective.promise.as_str())?;
+        let client = ApiClient::start(ctx).await?;
+        let control = match client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await && client.counts().1 == 0 {
+            true => control,
+            false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: false }).into(),
+        };
+        // The leader is determined last, so that it has no time to change before it is killed.
+        let Some(leader) = members.check_agreement().await else { return fleet.finish().await.map(drop) };
+        let victims = victims(members.control_plane.nodes(), &leader, ctx.cluster().reserved_node());
+        move_leader(&members, &leader, &victims[0]).await?;
+
+        let loss = Loss { ctx, objective, members, client, control };
+        let mut windows = Vec::from_iter(loss.lose_leader(&victims[0]).await?);
+        // A member that does not come back would be one more that is down.
+        if windows.last().is_some_and(|window| window.is_whole) {
+            windows.extend(loss.lose_quorum(victims).await?);
+        }
+        let written = loss.client.finish(ctx).await?;
+        ctx.phase(Phase::Judge);
+        judge_writes(ctx, objective, &written, &windows);
+        let Some(last) = windows.last().filter(|last| last.is_whole) else { return Ok(()) };
+        let check = ctx.check(names::STEADY_STATE, objective.promise.as_str()).when(last.situation.clone());
+        let is_steady = ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await;
+        let requested = fleet.finish_after_recovery(is_steady).await?;
+        for window in &windows {
+            checks::services_served(ctx, &requested, &window.situation, window.disturbed, checks::SHORTEST_LIMIT);
+        }
+        Ok(())
+    }
+}
+
+/// The fewest nodes without which there is no quorum, the leader's first. Clients run on the `reserved` node, which is
+/// spared: if the leader is there, it has to move to the first.
+fn victims(nodes: &[String], leader: &str, reserved: Option<&str>) -> Vec<String> {
+    let mut victims: Vec<String> = nodes.iter().filter(|node| Some(node.as_str()) != reserved).cloned().collect();
+    victims.sort_by_key(|node| node != leader);
+    victims.truncate(nodes.len().div_ceil(2));
+    victims
+}
+
+/// Makes the member on `node` the leader, so that its loss forces an election.
+async fn move_leader(members: &Members<'_>, leader: &str, node: &str) -> Result<(), Error> {
+    if leader == node {
+        return Ok(());
+    }
+    let member = members.control_plane.member(node).await?;
+    let member = member.ok_or_else(|| Error::harness(format!("etcd does not run on {node}")))?;
+    members.control_plane.move_leader(leader, member.id).await?;
+    match members.await_leader().await.map_err(|late| Error::harness(late.to_string()))? {
+        now if now == node => Ok(()),
+        now => Err(Error::harness(format!("the etcd leader was moved to {node}, but is on {now}"))),
+    }
+}
+
+/// What one fault and the recovery from it are judged by. Times are in microseconds since the Unix epoch.
+struct Window {
+    situation: Situation,
+    /// From the fault until the control plane was whole again.
+    disturbed: TimeWindow,
+    /// The API had to accept writes, with no pause longer than `within`.
+    served: TimeWindow,
+    within: Duration,
+    /// The time without a quorum.
+    unserved: Option<TimeWindow>,
+    /// Whether the control plane came back.
+    is_whole: bool,
+}
+
+/// A control plane that loses members, and the client that sees it.
+struct Loss<'a> {
+    ctx: &'a ScenarioContext,
+    objective: &'a ControlPlane,
+    members: Members<'a>,
+    client: ApiClient,
+    /// Both clients without a fault.
+    control: Control,
+}
+
+impl Loss<'_> {
+    /// Keeps the leader's node down until the API accepts writes without it. `None` if the fault had no effect.
+    async fn lose_leader(&self, node: &str) -> Result<Option<Window>, Error> {
+        let (ctx, within, situation) = (self.ctx, self.objective.resumes_within.0, Situation::ControlPlaneLeaderLost);
+        // The history shows a shortfall.
+        let observe = async { Ok(self.client.await_writes(ctx, AT_WORK, within + AT_WORK_WITHIN).await) };
+        let fault = ControlPlaneOutage::new(vec![node.to_owned()]);
+        let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
+        let is_whole = self.members.check_return(&situation, self.objective.whole_within.0).await;
+        let served = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
+        let disturbed = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
+        Ok(Some(Window { situation, disturbed, served, within, unserved: None, is_whole }))
+    }
+
+    /// Keeps these nodes down for [`WITHOUT_QUORUM_FOR`]. `None` if the fault had no effect.
+    async fn lose_quorum(&self, nodes: Vec<String>) -> Result<Option<Window>, Error> {
+        let (ctx, within, situation) = (self.ctx, self.objective.whole_within.0, Situation::QuorumLost);
+        let observe = async {
+            tokio::time::sleep(WITHOUT_QUORUM_FOR).await;
+            Ok(())
+        };
+        let fault = ControlPlaneOutage::new(nodes);
+        let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
+        let is_whole = self.members.check_return(&situation, within).await;
+        self.client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await;
+        let since = |from_us| TimeWindow { from_us, to_us: now_us() };
+        let unserved = Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us });
+        let (disturbed, served) = (since(observed.injected_us), since(observed.observed_us));
+        Ok(Some(Window { situation, disturbed, served, within, unserved, is_whole }))
+    }
+}
+
+/// Checks the history of the API's client.
+fn judge_writes(ctx: &ScenarioContext, objective: &ControlPlane, written: &Histories, windows: &[Window]) {
+    let client = api_client::NAME;
+    let check = |name| ctx.check(name, objective.promise.as_str()).about(Subject::client(client));
+    for Window { situation, served, within, unserved, .. } in windows {
+        let metric = Some(names::LONGEST_UNAVAILABILITY);
+        let served = Served { client, groups: None, window: *served, limit: *within, metric };
+        checks::served(ctx, written, check(names::SERVED_AGAIN).when(situation.clone()), served);
+        if let Some(unserved) = *unserved {
+            let check = check(names::WRITES_NEED_QUORUM).when(situation.clone());
+            checks::needs_quorum(ctx, written, client, check, (unserved, OperationGroup::etcd_writes()));
+        }
+    }
+    let (check, allowance) = (check("writes"), Allowance { plain_percent: 0.0, replicated: 0 });
+    let writes = Writes { check, client: client.to_owned(), has_replicas: false, allowance, excused: vec![] };
+    written.check(ctx, CheckInput::Writes(writes));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_leader_is_lost_first_and_the_node_of_the_clients_never() {
+        for (nodes, leader, reserved, expected) in [
+            ("abc", "c", Some("a"), "cb"),
+            ("abc", "a", Some("a"), "bc"),
+            ("abc", "b", None, "ba"),
+            // Three of four members are a quorum, and three of five.
+            ("abcd", "d", Some("a"), "db"),
+            ("abcde", "d", Some("a"), "dbc"),
+        ] {
+            let nodes: Vec<String> = nodes.chars().map(String::from).collect();
+            assert_eq!(victims(&nodes, leader, reserved).concat(), expected, "{nodes:?} led by {leader}");
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! Scenarios for the cluster's own control plane: its etcd, and the API servers on top of it.
+//!
+//! - [`member_loss`]: the scenario `control-plane.member-loss`
+//! - [`restore`]: the scenario `control-plane.restore`
+//! - `members`: the etcd members, and whether the control plane is whole
+//! - `config_maps`: the data that both scenarios write through the API
+//! - `api_client`: a client that keeps writing it, and records a history
+
+mod api_client;
+mod config_maps;
+pub mod member_loss;
+mod members;
+pub mod restore;
+
+pub use member_loss::ControlPlaneMemberLoss;
+pub use restore::ControlPlaneRestore;
