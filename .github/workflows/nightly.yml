@@ -44,6 +44,7 @@ jobs:
           - {system: kosmos, overlay: canary-standin}
           - {system: kosmos, overlay: production}
           - {system: kosmos, overlay: staging}
+          - {system: kosmos-control-plane, overlay: cluster}
           - {system: kosmos-control-plane, overlay: etcd}
           - {system: ledger, overlay: production}
           - {system: ledger, overlay: single}
@@ -96,6 +97,21 @@ jobs:
       - uses: actions/checkout@v5
       - run: cargo build --locked --package gauntlet
       - run: sudo target/debug/gauntlet audit ${{ matrix.system }}
+  # The scenarios that stop a control plane, with their mutants. No embedded cluster has one of several nodes.
+  control-plane:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      # Also installs kind for the next steps.
+      - uses: ./.github/actions/run
+        with:
+          system: kosmos-control-plane
+          overlay: cluster
+          kind-config: three-control-planes
+          artifact: gauntlet-control-plane
+      - run: cargo build --locked --package gauntlet
+      - run: target/debug/gauntlet audit kosmos-control-plane --only control-plane. --healthy 0 --kind-config three-control-planes
   # The newer of the Debian releases that the README lists. The other jobs run on Ubuntu.
   debian:
     runs-on: ubuntu-24.04
