@@ -6,7 +6,7 @@ mod host;
 #[allow(dead_code)] // not every test uses all of it
 mod support;
 
-use std::process::Child;
+use std::process::{Child, Command};
 use support::Place;
 
 /// Moments of a run, by the line that announces them. At the last one a fault is open.
@@ -84,6 +84,25 @@ fn a_run_whose_supervisor_dies_says_so_at_once_and_ends() {
     a_run_whose_cluster_dies(true);
 }
 
+fn a_run_whose_program_is_removed_breaks_no_promise() {
+    live_test::require_root();
+    let place = Place::new();
+    let (usual, copy) = (place.command(&SMALL_RUN), place.path("gauntlet"));
+    // Written by another process: a file that any thread has open for writing cannot be started.
+    assert!(Command::new("cp").arg(usual.get_program()).arg(&copy).status().expect("cp runs").success());
+    let mut command = Command::new(&copy);
+    command.args(usual.get_args()).envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    command.current_dir(place.path("."));
+    let (run, mut child) = support::run_until(command, "wait for the steady state");
+    std::fs::remove_file(&copy).expect("the copy is removed");
+    assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
+    let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
+    assert!(events.contains("replaced or removed during the run"), "{events}");
+    assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
+    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
+    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
+}
+
 fn an_interrupted_run_cleans_up_and_reports() {
     live_test::require_root();
     let network = host::network();
@@ -156,5 +175,6 @@ live_test::main![
     after_a_kill_clean_removes_a_paused_container,
     a_run_whose_server_dies_says_so_at_once_and_ends,
     a_run_whose_supervisor_dies_says_so_at_once_and_ends,
+    a_run_whose_program_is_removed_breaks_no_promise,
     two_runs_at_once_do_not_disturb_each_other,
 ];

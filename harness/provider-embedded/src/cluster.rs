@@ -260,6 +260,7 @@ impl Cluster for Running {
             () = gone => Error::harness("the server of the embedded cluster has exited")
                 .hint("check whether something killed it: journalctl -k"),
             () = silence::lasting(ask, progress) => silence::error(),
+            error = program_replaced() => error,
         }
     }
 
@@ -309,6 +310,18 @@ fn not_enforced(enforces_limits: bool) -> Option<String> {
     let unlimited = "no writable cgroup: CPU, memory and PID limits are not enforced, and no \
                      container is OOM-killed";
     (!enforces_limits).then(|| unlimited.to_owned())
+}
+
+/// Waits until this program's file is replaced or removed. Containers that mount it cannot start then, which is not the
+/// deployment's fault.
+async fn program_replaced() -> Error {
+    let mut ticks = tokio::time::interval(std::time::Duration::from_millis(500));
+    loop {
+        ticks.tick().await;
+        if let Err(error) = crate::startable(std::env::current_exe()) {
+            return error;
+        }
+    }
 }
 
 #[cfg(test)]
