@@ -75,6 +75,11 @@ workloads:
     overlays: [etcd]
 
 budgets:
+  - name: athena
+    workload: athena
+    allows: {maxUnavailable: 1}
+    promise: upgrade
+    overlays: [cluster]
   - name: etcd
     workload: etcd
     allows: {maxUnavailable: 1}

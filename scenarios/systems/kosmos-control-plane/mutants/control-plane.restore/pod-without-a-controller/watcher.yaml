@@ -10,6 +10,6 @@ spec:
     - name: watcher
       image: nuvanta/kosmos-athena:1.0.0
       livenessProbe:
-        httpGet: {host: 10.96.0.1, port: 443, scheme: HTTPS, path: /livez/ping}
+        tcpSocket: {host: 10.96.0.1, port: 443}
         periodSeconds: 1
         failureThreshold: 3
