@@ -1226,7 +1226,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "256Mi"
+                "memory": "192Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1281,7 +1281,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "512Mi"
+                "memory": "256Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1342,7 +1342,7 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
+                "cpu": "200m",
                 "memory": "512Mi"
               },
               "requests": {
@@ -1400,8 +1400,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
-                "memory": "512Mi"
+                "cpu": "150m",
+                "memory": "320Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1458,8 +1458,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "400m",
-                "memory": "1Gi"
+                "cpu": "300m",
+                "memory": "640Mi"
               },
               "requests": {
                 "cpu": "100m",

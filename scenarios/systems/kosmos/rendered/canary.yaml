@@ -1119,7 +1119,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "256Mi"
+                "memory": "192Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1174,7 +1174,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "512Mi"
+                "memory": "256Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1235,7 +1235,7 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
+                "cpu": "200m",
                 "memory": "512Mi"
               },
               "requests": {
@@ -1293,8 +1293,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
-                "memory": "512Mi"
+                "cpu": "150m",
+                "memory": "320Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1351,8 +1351,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "400m",
-                "memory": "1Gi"
+                "cpu": "300m",
+                "memory": "640Mi"
               },
               "requests": {
                 "cpu": "100m",

@@ -1156,7 +1156,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "256Mi"
+                "memory": "192Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1211,7 +1211,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "512Mi"
+                "memory": "256Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1272,7 +1272,7 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
+                "cpu": "200m",
                 "memory": "512Mi"
               },
               "requests": {
@@ -1330,8 +1330,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
-                "memory": "512Mi"
+                "cpu": "150m",
+                "memory": "320Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1388,8 +1388,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "400m",
-                "memory": "1Gi"
+                "cpu": "300m",
+                "memory": "640Mi"
               },
               "requests": {
                 "cpu": "100m",

@@ -1157,7 +1157,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "256Mi"
+                "memory": "192Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1212,7 +1212,7 @@
             "resources": {
               "limits": {
                 "cpu": "150m",
-                "memory": "512Mi"
+                "memory": "256Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1273,7 +1273,7 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
+                "cpu": "200m",
                 "memory": "512Mi"
               },
               "requests": {
@@ -1331,8 +1331,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "250m",
-                "memory": "512Mi"
+                "cpu": "150m",
+                "memory": "320Mi"
               },
               "requests": {
                 "cpu": "50m",
@@ -1389,8 +1389,8 @@
             },
             "resources": {
               "limits": {
-                "cpu": "400m",
-                "memory": "1Gi"
+                "cpu": "300m",
+                "memory": "640Mi"
               },
               "requests": {
                 "cpu": "100m",

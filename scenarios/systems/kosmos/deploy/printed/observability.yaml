@@ -1,5 +1,5 @@
-# The diagram names these five, and the port of Prometheus; everything else was chosen here. Their limits share the two CPUs of
-# the namespace's quota, with room for a rolling restart.
+# The diagram names these five, and the port of Prometheus; everything else was chosen here. Their limits take less than half of
+# the namespace's quota: pods on an unreachable node still count while their replacements start.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -24,7 +24,7 @@ spec:
               containerPort: 9090
           resources:
             requests: {cpu: 100m, memory: 256Mi}
-            limits: {cpu: 400m, memory: 1Gi}
+            limits: {cpu: 300m, memory: 640Mi}
           readinessProbe:
             httpGet: {path: /-/ready, port: web}
             periodSeconds: 5
@@ -64,7 +64,7 @@ spec:
               containerPort: 3000
           resources:
             requests: {cpu: 50m, memory: 128Mi}
-            limits: {cpu: 150m, memory: 256Mi}
+            limits: {cpu: 150m, memory: 192Mi}
           readinessProbe:
             httpGet: {path: /api/health, port: web}
             periodSeconds: 5
@@ -105,7 +105,7 @@ spec:
               containerPort: 3100
           resources:
             requests: {cpu: 50m, memory: 128Mi}
-            limits: {cpu: 250m, memory: 512Mi}
+            limits: {cpu: 150m, memory: 320Mi}
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 5
@@ -145,7 +145,7 @@ spec:
               containerPort: 16686
           resources:
             requests: {cpu: 50m, memory: 128Mi}
-            limits: {cpu: 150m, memory: 512Mi}
+            limits: {cpu: 150m, memory: 256Mi}
           readinessProbe:
             httpGet: {path: /, port: query}
             periodSeconds: 5
@@ -198,7 +198,7 @@ spec:
             - secretRef: {name: langfuse-settings}
           resources:
             requests: {cpu: 50m, memory: 256Mi}
-            limits: {cpu: 250m, memory: 512Mi}
+            limits: {cpu: 200m, memory: 512Mi}
           readinessProbe:
             httpGet: {path: /api/public/health, port: web}
             periodSeconds: 5
