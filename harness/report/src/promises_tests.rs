@@ -149,7 +149,7 @@ fn promises_of_another_system_are_listed_but_not_counted() {
     let elsewhere = |it: &mut Promised| it.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
     assert_eq!(word_and_reason(&run), ("not judged", "the system depot judges it".to_owned()));
-    assert_eq!(headline(&of(&run)).as_deref(), Some("0 of 0 promises of this overlay judged"));
+    assert_eq!(headline(&of(&run)).unwrap(), "0 of 0 promises of this overlay judged; 1 more left to another system");
 }
 
 #[test]

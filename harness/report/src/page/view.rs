@@ -18,6 +18,7 @@ use gauntlet_core::baseline::{Change, Comparison, MetricComparison};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 #[derive(Template)]
@@ -240,9 +241,11 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         n => format!(" {n} skipped."),
     };
     let passed = plural(count("passed"), "scenario");
-    let accepted: usize = run.outcomes.iter().map(|outcome| checks(outcome, Outcome::Accepted).count()).sum();
-    let but =
-        if accepted == 0 { String::new() } else { format!(" except for {}", plural(accepted, "accepted failure")) };
+    let accepted = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Accepted));
+    let but = match accepted.map(|result| &result.check.promise).collect::<BTreeSet<_>>().len() {
+        0 => String::new(),
+        promises => format!(" except for {promises} with accepted failures"),
+    };
     let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
     let (checks, manifests) = (plural(held.len(), "check"), run.passed_what());
     ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}.{skipped}"))

@@ -95,7 +95,12 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         count => format!("; {count} of them {label}"),
     };
     let caveats = [ACCEPTED, PARTLY, CONFIGURED].map(of_them).concat();
-    (!promises.is_empty()).then(|| format!("{judged} of {of_overlay} promises of this overlay judged{caveats}"))
+    let elsewhere = match promises.len() - of_overlay {
+        0 => String::new(),
+        count => format!("; {count} more left to another system"),
+    };
+    let headline = format!("{judged} of {of_overlay} promises of this overlay judged{caveats}{elsewhere}");
+    (!promises.is_empty()).then_some(headline)
 }
 
 /// The ids of all promises, with one line for each result, smallest group first. The last group is only counted if it is long.
