@@ -1,9 +1,10 @@
 //! Tracks the container running in each pod, and detects restarts. Pure.
 
 use gauntlet_core::finding::Restart;
-use k8s_openapi::api::core::v1::ContainerStatus;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use std::collections::BTreeMap;
+use kube::ResourceExt;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The containers of some pods, by pod.
 pub type Running = BTreeMap<String, Instance>;
@@ -30,6 +31,23 @@ fn since(status: &ContainerStatus) -> Option<&Time> {
     ended.or_else(|| status.state.as_ref()?.running.as_ref()?.started_at.as_ref())
 }
 
+/// The statuses of a pod's containers, without its init containers.
+pub fn statuses(pod: &Pod) -> &[ContainerStatus] {
+    pod.status.as_ref().and_then(|status| status.container_statuses.as_deref()).unwrap_or_default()
+}
+
+/// The containers of a pod by `pod/container`, or by the pod alone where it has only one. Those that have not been created
+/// yet are left out: their first start is no restart.
+pub fn containers(pod: &Pod) -> Vec<(String, Instance)> {
+    let statuses = statuses(pod);
+    let name = |container: &str| match statuses {
+        [_] => pod.name_any(),
+        _ => format!("{}/{container}", pod.name_any()),
+    };
+    let created = statuses.iter().filter(|status| status.container_id.is_some() || status.restart_count > 0);
+    created.map(|status| (name(&status.name), Instance::of(status))).collect()
+}
+
 /// The containers that were restarted, replaced or removed.
 pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
     let restart = |(pod, was): (&String, &Instance)| {
@@ -39,6 +57,11 @@ pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
         (!is_same).then(restart)
     };
     before.iter().filter_map(restart).collect()
+}
+
+/// The pods of restarted containers that are named as by [`containers`].
+pub fn pods(restarts: &[Restart]) -> BTreeSet<String> {
+    restarts.iter().map(|restart| restart.pod.split('/').next().unwrap_or_default().to_owned()).collect()
 }
 
 /// When the first of `restarts` was, in milliseconds since 1970, where that is known.

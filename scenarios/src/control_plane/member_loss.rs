@@ -1,9 +1,10 @@
 //! `control-plane.member-loss`: the control plane is killed on the node of its etcd leader, and the API must accept
 //! writes again in time. Then it is killed on enough nodes to lose the quorum, and no write may be acknowledged. The
-//! deployment's Services must answer throughout, and no acknowledged write may be lost.
+//! deployment's Services must answer throughout, no container may restart, and no acknowledged write may be lost.
 
 use super::api_client::{self, ApiClient};
 use super::members::Members;
+use super::restarts::Restarts;
 use crate::workload::checks::{self, Allowance, Served};
 use crate::workload::{Histories, now_us, start_asking};
 use gauntlet_chaos::control_plane::ControlPlaneOutage;
@@ -64,12 +65,13 @@ impl Scenario for ControlPlaneMemberLoss {
             true => control,
             false => Proof::Missing(Unproven::ClientsStalled { operations: AT_WORK, is_after_backup: false }).into(),
         };
+        let restarts = Restarts::from_now(ctx).await?;
         // The leader is determined last, so that it has no time to change before it is killed.
         let Some(leader) = members.check_agreement().await else { return fleet.finish().await.map(drop) };
         let victims = victims(members.control_plane.nodes(), &leader, ctx.cluster().reserved_node());
         move_leader(&members, &leader, &victims[0]).await?;
 
-        let loss = Loss { ctx, objective, members, client, control };
+        let mut loss = Loss { ctx, objective, members, restarts, client, control };
         let mut windows = Vec::from_iter(loss.lose_leader(&victims[0]).await?);
         // A member that does not come back would be one more that is down.
         if windows.last().is_some_and(|window| window.is_whole) {
@@ -131,6 +133,7 @@ struct Loss<'a> {
     ctx: &'a ScenarioContext,
     objective: &'a ControlPlane,
     members: Members<'a>,
+    restarts: Restarts,
     client: ApiClient,
     /// Both clients without a fault.
     control: Control,
@@ -138,20 +141,20 @@ struct Loss<'a> {
 
 impl Loss<'_> {
     /// Keeps the leader's node down until the API accepts writes without it. `None` if the fault had no effect.
-    async fn lose_leader(&self, node: &str) -> Result<Option<Window>, Error> {
+    async fn lose_leader(&mut self, node: &str) -> Result<Option<Window>, Error> {
         let (ctx, within, situation) = (self.ctx, self.objective.resumes_within.0, Situation::ControlPlaneLeaderLost);
         // The history shows a shortfall.
         let observe = async { Ok(self.client.await_writes(ctx, AT_WORK, within + AT_WORK_WITHIN).await) };
         let fault = ControlPlaneOutage::new(vec![node.to_owned()]);
         let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
-        let is_whole = self.members.check_return(&situation, self.objective.whole_within.0).await;
+        let is_whole = self.check_return(&situation).await;
         let served = TimeWindow { from_us: observed.injected_us, to_us: observed.observed_us };
         let disturbed = TimeWindow { from_us: observed.injected_us, to_us: now_us() };
         Ok(Some(Window { situation, disturbed, served, within, unserved: None, is_whole }))
     }
 
     /// Keeps these nodes down for [`WITHOUT_QUORUM_FOR`]. `None` if the fault had no effect.
-    async fn lose_quorum(&self, nodes: Vec<String>) -> Result<Option<Window>, Error> {
+    async fn lose_quorum(&mut self, nodes: Vec<String>) -> Result<Option<Window>, Error> {
         let (ctx, within, situation) = (self.ctx, self.objective.whole_within.0, Situation::QuorumLost);
         let observe = async {
             tokio::time::sleep(WITHOUT_QUORUM_FOR).await;
@@ -159,12 +162,21 @@ impl Loss<'_> {
         };
         let fault = ControlPlaneOutage::new(nodes);
         let Some(observed) = ctx.with_fault(fault, &self.control, observe).await? else { return Ok(None) };
-        let is_whole = self.members.check_return(&situation, within).await;
+        let is_whole = self.check_return(&situation).await;
         self.client.await_writes(ctx, AT_WORK, AT_WORK_WITHIN).await;
         let since = |from_us| TimeWindow { from_us, to_us: now_us() };
         let unserved = Some(TimeWindow { from_us: observed.effective_us, to_us: observed.observed_us });
         let (disturbed, served) = (since(observed.injected_us), since(observed.observed_us));
         Ok(Some(Window { situation, disturbed, served, within, unserved, is_whole }))
+    }
+
+    /// Checks that the control plane is whole again, and returns whether it is. Only then are restarts visible.
+    async fn check_return(&mut self, situation: &Situation) -> bool {
+        let is_whole = self.members.check_return(situation, self.objective.whole_within.0).await;
+        if is_whole {
+            self.restarts.check(self.ctx, self.objective.promise.as_str(), situation).await;
+        }
+        is_whole
     }
 }
 

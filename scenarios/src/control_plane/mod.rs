@@ -3,6 +3,7 @@
 //! - [`member_loss`]: the scenario `control-plane.member-loss`
 //! - [`restore`]: the scenario `control-plane.restore`
 //! - `members`: the etcd members, and whether the control plane is whole
+//! - `restarts`: whether the deployment's containers keep running meanwhile
 //! - `config_maps`: the data that both scenarios write through the API
 //! - `api_client`: a client that keeps writing it, and records a history
 
@@ -10,6 +11,7 @@ mod api_client;
 mod config_maps;
 pub mod member_loss;
 mod members;
+mod restarts;
 pub mod restore;
 
 pub use member_loss::ControlPlaneMemberLoss;

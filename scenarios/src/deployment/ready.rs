@@ -6,7 +6,7 @@
 use super::limits;
 use super::ports::{self, REQUESTS_PER_SECOND};
 use crate::redis::replication;
-use crate::running::{self, Instance, Running};
+use crate::running::{self, Running};
 use crate::workload::ask_once;
 use gauntlet_cluster::ready::{self, is_ready};
 use gauntlet_cluster::startup::{
@@ -29,7 +29,7 @@ use gauntlet_core::{
 };
 use gauntlet_engine::startup::last_lines;
 use gauntlet_engine::{Scenario, ScenarioContext};
-use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod, PodSpec, Probe};
+use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
@@ -342,7 +342,7 @@ fn watch_time(workloads: &[Workload], snapshot: &Snapshot, now: Timestamp, least
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.map(|container| {
             let tried_after = container.liveness_probe.as_ref().map(tried_after).unwrap_or_default();
-            let age = containers_of(pod).iter().find(|status| status.name == container.name).and_then(|status| {
+            let age = running::statuses(pod).iter().find(|status| status.name == container.name).and_then(|status| {
                 let started = status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?;
                 Duration::try_from(now.duration_since(started.0)).ok()
             });
@@ -366,7 +366,7 @@ type Since = BTreeMap<(String, String), Timestamp>;
 fn running_since(workloads: &[Workload], snapshot: &Snapshot) -> Since {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     let since = pods.filter_map(|pod| {
-        let started = containers_of(pod)
+        let started = running::statuses(pod)
             .iter()
             .filter_map(|status| Some(status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0));
         Some(((pod.namespace()?, pod.name_any()), started.max()?))
@@ -413,10 +413,6 @@ fn is_failed_liveness(event: &Event, from: Timestamp) -> bool {
         && last(event).is_some_and(|last| last >= from)
 }
 
-fn containers_of(pod: &Pod) -> &[ContainerStatus] {
-    pod.status.as_ref().and_then(|status| status.container_statuses.as_deref()).unwrap_or_default()
-}
-
 /// Pods of one workload over a while.
 struct Watched<'a> {
     workload: &'a Workload,
@@ -439,7 +435,7 @@ impl<'a> Watched<'a> {
         // A job that ends is not ready any more, as it should be.
         let pods = self.workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         for pod in pods {
-            for (name, instance) in containers(pod) {
+            for (name, instance) in running::containers(pod) {
                 self.first.entry(name.clone()).or_insert_with(|| instance.clone());
                 self.last.insert(name, instance);
             }
@@ -457,9 +453,7 @@ impl<'a> Watched<'a> {
 
     /// Pods that were restarted, lost their readiness or are among those with `failed` liveness probes.
     fn disturbed(&self, failed: &BTreeMap<(String, String), String>) -> BTreeSet<String> {
-        let restarted = running::restarts(&self.first, &self.last).into_iter();
-        // They are named as by `containers`.
-        let restarted = restarted.map(|restart| restart.pod.split('/').next().unwrap_or_default().to_owned());
+        let restarted = running::pods(&running::restarts(&self.first, &self.last)).into_iter();
         let is_its = |(namespace, pod): &&(String, String)| {
             *namespace == self.workload.namespace && self.were_ready.contains(pod)
         };
@@ -492,18 +486,6 @@ impl<'a> Watched<'a> {
         let result = if is_kept { check.held(finding) } else { check.broken(finding) };
         Some(at_ms.into_iter().fold(result, CheckResult::at))
     }
-}
-
-/// The containers of a pod by `pod/container`, or by the pod alone where it has only one. Those that have not been created
-/// yet are left out: their first start is no restart.
-fn containers(pod: &Pod) -> Vec<(String, Instance)> {
-    let statuses = containers_of(pod);
-    let name = |container: &str| match statuses {
-        [_] => pod.name_any(),
-        _ => format!("{}/{container}", pod.name_any()),
-    };
-    let created = statuses.iter().filter(|status| status.container_id.is_some() || status.restart_count > 0);
-    created.map(|status| (name(&status.name), Instance::of(status))).collect()
 }
 
 #[cfg(test)]
