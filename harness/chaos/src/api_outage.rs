@@ -1,8 +1,9 @@
 //! Stops the API server until healed. Just before, the scheduler is stopped and pods are force-deleted, so their
 //! replacements cannot start until the API server is back and the cluster has work to catch up on.
 //!
-//! The proof opens new connections, which the API server must refuse. The fault is healed when the API server reports
-//! ready, nodes renew their leases, and watches are up to date.
+//! The proof opens new connections, which must be refused. Behind a proxy they must fail, and the provider must see that
+//! no API server runs. The fault is healed when the API server reports ready, nodes renew their leases, and watches
+//! are up to date.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -59,10 +60,11 @@ async fn probe_readiness(fault_context: &FaultContext) -> Result<Readiness, Stri
 }
 
 /// The error message of a refused connection. Any other result is an `Err`: an API server that is slow or resets
-/// connections may still work.
-fn refusal(answer: Readiness) -> Result<String, String> {
+/// connections may still work, unless the provider sees that none runs.
+fn refusal(answer: Readiness, is_seen_stopped: bool) -> Result<String, String> {
     match answer {
         Readiness::Refused(why) => Ok(why),
+        Readiness::Unreachable(why) if is_seen_stopped => Ok(format!("it runs on no node; {why}")),
         Readiness::Unreachable(why) => Err(format!("the connection was not refused, but failed: {why}")),
         Readiness::Unready(why) => Err(format!("it answers that it is not ready: {why}")),
         Readiness::Ready => Err("it answers and is ready".to_owned()),
@@ -93,7 +95,11 @@ impl Fault for ApiOutage {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let look = async || refusal(probe_readiness(fault_context).await?);
+        let is_seen_stopped = async || fault_context.cluster.api_lifecycle()?.is_seen_stopped().await;
+        let look = async || {
+            let is_seen_stopped = is_seen_stopped().await.map_err(|error| error.message)?;
+            refusal(probe_readiness(fault_context).await?, is_seen_stopped)
+        };
         let what = "the API server to refuse connections";
         match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
             Ok(message) => Proof::Shown(Observed::ApiRefuses { message }),
@@ -119,15 +125,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_refused_connection_proves_an_api_outage() {
-        for (answer, is_away) in [
-            (Readiness::Refused("Connection refused (os error 111)".into()), true),
-            (Readiness::Unreachable("Connection reset by peer (os error 104)".into()), false),
-            (Readiness::Unreachable("no answer within 10 s".into()), false),
-            (Readiness::Unready("etcd failed".into()), false),
-            (Readiness::Ready, false),
+    fn a_failed_connection_proves_an_api_outage_only_if_it_is_refused_or_no_api_server_runs() {
+        for (answer, alone, if_seen_stopped) in [
+            (Readiness::Refused("Connection refused (os error 111)".into()), true, true),
+            (Readiness::Unreachable("Connection reset by peer (os error 104)".into()), false, true),
+            (Readiness::Unreachable("no answer within 10 s".into()), false, true),
+            (Readiness::Unready("etcd failed".into()), false, false),
+            (Readiness::Ready, false, false),
         ] {
-            assert_eq!(refusal(answer.clone()).is_ok(), is_away, "{answer:?}");
+            let is_proven = [false, true].map(|is_seen_stopped| refusal(answer.clone(), is_seen_stopped).is_ok());
+            assert_eq!(is_proven, [alone, if_seen_stopped], "{answer:?}");
         }
     }
 }

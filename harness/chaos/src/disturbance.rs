@@ -182,9 +182,9 @@ impl Disturbance {
         }
     }
 
-    /// Whether the control plane may have no quorum, so that the cluster's API cannot be used to find and heal it.
+    /// Whether the API server may be stopped or have no quorum, so that the cluster's API cannot be used to find and heal it.
     pub fn stops_control_plane(&self) -> bool {
-        matches!(self, Self::ControlPlaneOutage { .. } | Self::LoseControlPlaneData)
+        matches!(self, Self::ApiOutage { .. } | Self::ControlPlaneOutage { .. } | Self::LoseControlPlaneData)
     }
 
     /// Heals a fault whose scenario has ended, possibly in the middle of injecting or healing it.

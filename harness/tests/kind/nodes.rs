@@ -25,6 +25,7 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
         (outage("node-2", Outage::Freeze), "pause node-2"),
         (outage("node-3", Outage::Disconnect), "network disconnect kind node-3"),
         (shaped, "exec node-4 tc qdisc replace dev eth0 root handle 6a6e: netem loss 5%"),
+        (Disturbance::ApiOutage { pods: vec![] }, "version"),
         // The run was killed before it injected this fault.
         (outage("node-5", Outage::Stop), "version"),
     ] {
@@ -60,6 +61,7 @@ pub fn clean_heals_node_faults_of_a_killed_run() {
     let accepts_again = |call: &String| call.starts_with("docker exec node-2 ") && call.contains("iptables -w -D");
     assert!(machine.calls().iter().any(accepts_again), "{:?}", machine.calls());
     assert!(machine.was_called("docker exec node-4 tc qdisc del"), "{:?}", machine.calls());
+    assert!(machine.was_called(&format!("docker exec {leading} sh -c")), "the API server: {:?}", machine.calls());
     assert!(!machine.was_called("docker start node-5"), "{:?}", machine.calls());
     assert_eq!(machine.clean().stdout, "nothing to clean\n");
     assert_eq!(machine.gauntlet(&["cluster", "down", &id]).code, 0);

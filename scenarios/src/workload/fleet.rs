@@ -31,7 +31,8 @@ use std::time::Duration;
 /// Clients are harness pods, which start quickly unless something is wrong.
 const RUNNING_WITHIN: Duration = Duration::from_secs(60);
 
-const GONE_WITHIN: Duration = Duration::from_secs(30);
+/// After an outage of the API, a kubelet waits up to a minute before it watches its pods again and sees the deletion.
+const GONE_WITHIN: Duration = Duration::from_secs(120);
 
 /// Timeout of a control command, such as `start`, which waits for the system.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(200);

@@ -124,7 +124,7 @@ pub trait ApiLifecycle: Send + Sync {
     /// The cluster refuses.
     async fn stop_scheduler(&self) -> Result<(), Error>;
 
-    /// Stops the API server: open connections are closed, and new ones are refused.
+    /// Stops the API server: open connections are closed, and new ones are refused, or closed by a proxy.
     ///
     /// # Errors
     /// The cluster refuses.
@@ -135,6 +135,15 @@ pub trait ApiLifecycle: Send + Sync {
     /// # Errors
     /// The cluster refuses.
     async fn start_api(&self) -> Result<(), Error>;
+
+    /// Whether the provider sees that no API server runs. It is needed only where a proxy accepts connections in front
+    /// of them, so that clients cannot tell.
+    ///
+    /// # Errors
+    /// The cluster does not answer.
+    async fn is_seen_stopped(&self) -> Result<bool, Error> {
+        Ok(false)
+    }
 }
 
 /// A control plane of three or more nodes, each with an etcd member, can be killed node by node, and restored from a

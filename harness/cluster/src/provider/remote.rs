@@ -1,7 +1,7 @@
 //! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
 //! (where allowed), and its backend.
 
-use super::beyond_api::{Containers, ControlPlane, NodeLifecycle, NodeNetwork, Traffic};
+use super::beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, Traffic};
 use super::kubeconfig::nodes::Nodes;
 use super::{Cluster, Diagnostics, NO_CONTROL_PLANE, unsupported};
 use crate::access::Access;
@@ -20,6 +20,11 @@ pub trait ClusterBackend: Send + Sync {
 
     /// As [`Cluster::node_lifecycle`], if the backend controls the nodes.
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
+        None
+    }
+
+    /// As [`Cluster::api_lifecycle`], if the backend controls the API servers.
+    fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {
         None
     }
 
@@ -83,6 +88,7 @@ impl Cluster for RemoteCluster {
             (Capability::HoldContainer, by_agents),
             (Capability::ShapeNetwork, by_agents),
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
+            (Capability::StopApi, self.backend.api_lifecycle().is_some()),
             (Capability::StopControlPlane, self.backend.control_plane().is_some()),
             (Capability::NodeNetwork, self.backend.node_network().is_some()),
             (Capability::EnterPods, true),
@@ -149,6 +155,10 @@ impl Cluster for RemoteCluster {
 
     fn node_lifecycle(&self) -> Result<&dyn NodeLifecycle, Error> {
         self.backend.node_lifecycle().ok_or_else(|| unsupported(Capability::StopNode))
+    }
+
+    fn api_lifecycle(&self) -> Result<&dyn ApiLifecycle, Error> {
+        self.backend.api_lifecycle().ok_or_else(|| unsupported(Capability::StopApi))
     }
 
     fn control_plane(&self) -> Result<&dyn ControlPlane, Error> {

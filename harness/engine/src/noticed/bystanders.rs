@@ -44,7 +44,7 @@ fn may_end(disturbance: &Disturbance, pod: &Pod) -> bool {
             let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref());
             node.is_none_or(|node| nodes.contains(node))
         }
-        Disturbance::KillPods { pods } => pods.contains(&pod.name_any()),
+        Disturbance::KillPods { pods } | Disturbance::ApiOutage { pods } => pods.contains(&pod.name_any()),
         // Pods that are not replaced are not affected.
         Disturbance::RollingRestart { .. } | Disturbance::Cordon { .. } => false,
         _ => true,
@@ -76,6 +76,7 @@ mod tests {
             (stop("n2"), false),
             (Disturbance::KillPods { pods: vec!["web-0".into()] }, true),
             (Disturbance::KillPods { pods: vec!["db-0".into()] }, false),
+            (Disturbance::ApiOutage { pods: vec!["db-0".into()] }, false),
             (Disturbance::RollingRestart { workloads: vec!["web".into()] }, false),
             (Disturbance::Wipe { store: "db".into() }, true),
         ] {

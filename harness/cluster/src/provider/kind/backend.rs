@@ -1,10 +1,11 @@
 //! The capabilities of a running kind cluster, implemented through Docker.
 
+use super::api_servers::ApiServers;
 use super::control_plane::StaticPods;
 use super::{Kind, cluster_name, ingress, outage, shaping};
 use crate::access::Access;
 use crate::provider::Provider;
-use crate::provider::beyond_api::{ControlPlane, NodeLifecycle, NodeNetwork};
+use crate::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork};
 use crate::provider::remote::ClusterBackend;
 use crate::traffic::{Counters, Effect};
 use async_trait::async_trait;
@@ -15,6 +16,7 @@ use std::path::PathBuf;
 pub(super) struct KindBackend {
     pub by: Kind,
     pub docker: PathBuf,
+    pub api_servers: ApiServers,
     /// `None` if the control plane does not survive the loss of a node.
     pub control_plane: Option<StaticPods>,
 }
@@ -27,6 +29,10 @@ impl ClusterBackend for KindBackend {
 
     fn node_network(&self) -> Option<&dyn NodeNetwork> {
         Some(self)
+    }
+
+    fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {
+        Some(&self.api_servers)
     }
 
     fn control_plane(&self) -> Option<&dyn ControlPlane> {

@@ -4,7 +4,7 @@
 //! The restore follows the Kubernetes documentation ("Operating etcd clusters for Kubernetes"): all API servers stop, all
 //! members get the same snapshot, and everything starts again.
 
-use super::outage::run_docker;
+use super::outage::{run_docker, run_script};
 use super::record::Record;
 use crate::provider::beyond_api::{ControlPlane, EtcdMember};
 use async_trait::async_trait;
@@ -65,14 +65,8 @@ impl StaticPods {
         (nodes.len() >= FEWEST).then(|| Self { nodes, docker: docker.to_owned(), copy: record.snapshot() })
     }
 
-    /// Runs a script on a node and returns its output. `doing` names it in errors, in place of its text.
     async fn run(&self, node: &str, doing: &str, script: &str, arguments: &[&str]) -> Result<String, Error> {
-        let script = format!("{PRELUDE}{script}");
-        let command = [&["exec", node, "sh", "-c", &script, "sh"], arguments].concat();
-        run_docker(&self.docker, &command).await.map_err(|mut error| {
-            error.message = error.message.replace(&script, "…");
-            error.doing(format!("cannot {doing} on {node}"))
-        })
+        run_script(&self.docker, node, doing, &format!("{PRELUDE}{script}"), arguments).await
     }
 
     async fn has_folder(&self, node: &str, folder: &str) -> Result<bool, Error> {

@@ -5,11 +5,12 @@
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
-//!   [`shaping`]: shaping their traffic; [`control_plane`]: killing and restoring etcd and the API servers
+//!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API; [`control_plane`]: killing and restoring etcd
 //! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
 //!   [`creator`]: the processes that create it
 //! - [`orphans`]: clusters that exist in Docker but have no record
 
+mod api_servers;
 mod backend;
 pub mod base;
 mod command;
@@ -25,7 +26,7 @@ mod record;
 mod shaping;
 pub mod topology;
 
-use super::beyond_api::ControlPlane;
+use super::beyond_api::{ApiLifecycle, ControlPlane};
 use super::kubeconfig::nodes;
 use super::remote::RemoteCluster;
 use super::{Cluster, ClusterSpec, Provider, discovery, run_of};
@@ -35,9 +36,11 @@ use crate::node_agent::NodeAgents;
 use crate::poll::poll_until;
 use crate::progress::Logged;
 use crate::view::View;
+use api_servers::ApiServers;
 use async_trait::async_trait;
 use backend::KindBackend;
 use command::Call;
+use containers::Container;
 use control_plane::StaticPods;
 use creator::Ending;
 use gauntlet_core::contract::workload::Image;
@@ -155,6 +158,26 @@ impl Kind {
         load::build(&programs.docker, &record.build_context(), &program, name, base, run).await
     }
 
+    /// A recorded cluster's containers, and the access to its API, which is not contacted. `None` if there is no such
+    /// cluster.
+    async fn existing(&self, id: &str) -> Result<Option<(Programs, Vec<Container>, Access)>, Error> {
+        let record = Record::of(&self.state_dir, id);
+        if !record.exists() {
+            return Ok(None);
+        }
+        let programs = self.programs(topology::ANY_KIND).await?;
+        let name = cluster_name(id);
+        let found = containers::of(&programs.docker, &name).await?;
+        if found.is_empty() {
+            return Ok(None);
+        }
+        containers::can_answer(&name, &found)?;
+        if !record.kubeconfig().is_file() {
+            orphans::export_kubeconfig(&programs, &record, &name).await?;
+        }
+        Ok(Some((programs, found, Access::from_kubeconfig(&record.kubeconfig()).await?)))
+    }
+
     async fn running(
         &self,
         programs: &Programs,
@@ -167,8 +190,9 @@ impl Kind {
         let nodes = nodes::choose_of_own(&list.items);
         let found = discovery::discover(&access, &nodes).await;
         let with_etcd = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
-        let record = Record::of(&self.state_dir, &id);
-        let control_plane = StaticPods::on(with_etcd.map(ResourceExt::name_any).collect(), &programs.docker, &record);
+        let (record, docker) = (Record::of(&self.state_dir, &id), programs.docker.clone());
+        let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
+        let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
         Ok(RemoteCluster {
             id,
             access,
@@ -177,7 +201,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { by: self.clone(), docker: programs.docker.clone(), control_plane }),
+            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, control_plane }),
         })
     }
 
@@ -275,36 +299,20 @@ impl Provider for Kind {
     }
 
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error> {
-        let record = Record::of(&self.state_dir, id);
-        if !record.exists() {
-            return Ok(None);
-        }
-        let programs = self.programs(topology::ANY_KIND).await?;
-        let name = cluster_name(id);
-        let found = containers::of(&programs.docker, &name).await?;
-        if found.is_empty() {
-            return Ok(None);
-        }
-        containers::can_answer(&name, &found)?;
-        if !record.kubeconfig().is_file() {
-            orphans::export_kubeconfig(&programs, &record, &name).await?;
-        }
-        let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
+        let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
         let agents = NodeAgents::find(&access, run_of(id)).await?;
         Ok(Some(Box::new(self.running(&programs, id.to_owned(), access, agents).await?)))
     }
 
     async fn restore_control_plane(&self, id: &str) -> Result<(), Error> {
+        let Some((programs, found, access)) = self.existing(id).await? else { return Ok(()) };
+        let nodes = found.into_iter().filter(Container::is_control_plane).map(|it| it.name).collect();
+        let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
+        api_servers.start_api().await?;
         let record = Record::of(&self.state_dir, id);
-        if !record.exists() {
-            return Ok(());
+        if let Some(control_plane) = StaticPods::on(api_servers.nodes, &programs.docker, &record) {
+            control_plane.restore().await?;
         }
-        let programs = self.programs(topology::ANY_KIND).await?;
-        let found = containers::of(&programs.docker, &cluster_name(id)).await?;
-        let with_etcd = found.into_iter().filter(containers::Container::is_control_plane).map(|it| it.name).collect();
-        let Some(control_plane) = StaticPods::on(with_etcd, &programs.docker, &record) else { return Ok(()) };
-        control_plane.restore().await?;
-        let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
         let look = async || match access.readiness().await {
             Readiness::Ready => Ok(()),
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => Err(why),

@@ -188,6 +188,21 @@ pub(super) async fn run_docker(docker: &Path, arguments: &[&str]) -> Result<Stri
     Call::new(docker, arguments, DONE_WITHIN).run().await
 }
 
+/// Runs a shell script on a node and returns its output. `doing` names it in errors, in place of its text.
+pub(super) async fn run_script(
+    docker: &Path,
+    node: &str,
+    doing: &str,
+    script: &str,
+    arguments: &[&str],
+) -> Result<String, Error> {
+    let command = [&["exec", node, "sh", "-c", script, "sh"], arguments].concat();
+    run_docker(docker, &command).await.map_err(|mut error| {
+        error.message = error.message.replace(script, "…");
+        error.doing(format!("cannot {doing} on {node}"))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
