@@ -165,6 +165,8 @@ impl Target {
             (Err(_), _) if ctx.cluster().is_simulated() && is_only_room_lacking(&problems) => {
                 check.unknown(timed_out(READY_WITHIN, last_seen))
             }
+            // Other nodes have the size of the machine that runs the test, which no rerun changes.
+            (Err(_), _) if is_only_room_lacking(&problems) => check.not_judged(timed_out(READY_WITHIN, last_seen)),
             (Err(_), Some(quota)) => check.broken(Finding::not_started(quota.clone())),
             (Err(_), None) => check.broken(timed_out(READY_WITHIN, last_seen)),
         });

@@ -1,7 +1,7 @@
 //! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
 //! (where allowed), and its backend.
 
-use super::beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, Traffic};
+use super::beyond_api::{ApiLifecycle, Containers, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad, Traffic};
 use super::kubeconfig::nodes::Nodes;
 use super::{Cluster, Diagnostics, NO_CONTROL_PLANE, unsupported};
 use crate::access::Access;
@@ -20,6 +20,11 @@ pub trait ClusterBackend: Send + Sync {
 
     /// As [`Cluster::node_lifecycle`], if the backend controls the nodes.
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
+        None
+    }
+
+    /// As [`Cluster::pod_load`], if the backend provides the pods' metrics.
+    fn pod_load(&self) -> Option<&dyn PodLoad> {
         None
     }
 
@@ -91,6 +96,7 @@ impl Cluster for RemoteCluster {
             (Capability::StopApi, self.backend.api_lifecycle().is_some()),
             (Capability::StopControlPlane, self.backend.control_plane().is_some()),
             (Capability::NodeNetwork, self.backend.node_network().is_some()),
+            (Capability::LoadPods, self.backend.pod_load().is_some()),
             (Capability::EnterPods, true),
             (Capability::RestoreData, true),
             (Capability::ReviewAccess, true),
@@ -155,6 +161,10 @@ impl Cluster for RemoteCluster {
 
     fn node_lifecycle(&self) -> Result<&dyn NodeLifecycle, Error> {
         self.backend.node_lifecycle().ok_or_else(|| unsupported(Capability::StopNode))
+    }
+
+    fn pod_load(&self) -> Result<&dyn PodLoad, Error> {
+        self.backend.pod_load().ok_or_else(|| unsupported(Capability::LoadPods))
     }
 
     fn api_lifecycle(&self) -> Result<&dyn ApiLifecycle, Error> {

@@ -2,10 +2,11 @@
 
 use super::api_servers::ApiServers;
 use super::control_plane::StaticPods;
+use super::pod_metrics::PodMetrics;
 use super::{Kind, cluster_name, ingress, outage, shaping};
 use crate::access::Access;
 use crate::provider::Provider;
-use crate::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork};
+use crate::provider::beyond_api::{ApiLifecycle, ControlPlane, NodeLifecycle, NodeNetwork, PodLoad};
 use crate::provider::remote::ClusterBackend;
 use crate::traffic::{Counters, Effect};
 use async_trait::async_trait;
@@ -17,6 +18,7 @@ pub(super) struct KindBackend {
     pub by: Kind,
     pub docker: PathBuf,
     pub api_servers: ApiServers,
+    pub pod_metrics: PodMetrics,
     /// `None` if the control plane does not survive the loss of a node.
     pub control_plane: Option<StaticPods>,
 }
@@ -29,6 +31,10 @@ impl ClusterBackend for KindBackend {
 
     fn node_network(&self) -> Option<&dyn NodeNetwork> {
         Some(self)
+    }
+
+    fn pod_load(&self) -> Option<&dyn PodLoad> {
+        Some(&self.pod_metrics)
     }
 
     fn api_lifecycle(&self) -> Option<&dyn ApiLifecycle> {

@@ -6,6 +6,7 @@
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
 //!   [`shaping`]: shaping their traffic; [`api_servers`]: stopping the API; [`control_plane`]: killing and restoring etcd
+//! - [`pod_metrics`]: the usage of pods for autoscalers, measured or simulated
 //! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
 //!   [`creator`]: the processes that create it
 //! - [`orphans`]: clusters that exist in Docker but have no record
@@ -21,6 +22,7 @@ mod ingress;
 pub mod load;
 pub mod orphans;
 mod outage;
+mod pod_metrics;
 mod programs;
 mod record;
 mod shaping;
@@ -50,6 +52,7 @@ use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use load::Agent;
+use pod_metrics::PodMetrics;
 use programs::{Programs, Version};
 use record::Record;
 use serde_json::Value;
@@ -193,6 +196,7 @@ impl Kind {
         let (record, docker) = (Record::of(&self.state_dir, &id), programs.docker.clone());
         let api_servers = ApiServers { nodes: with_etcd.map(ResourceExt::name_any).collect(), docker: docker.clone() };
         let control_plane = StaticPods::on(api_servers.nodes.clone(), &docker, &record);
+        let pod_metrics = PodMetrics::start(&access, run_of(&id));
         Ok(RemoteCluster {
             id,
             access,
@@ -201,7 +205,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, control_plane }),
+            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, pod_metrics, control_plane }),
         })
     }
 
