@@ -1,5 +1,5 @@
-# The readiness probe asks the Kubernetes API, and needs eight answers to pass. Nothing changes without a quorum; afterwards the
-# API learns that no pod is ready, and the Service has no endpoints.
+# The readiness probe asks the Kubernetes API, and needs over a minute of answers to pass. Nothing changes without a
+# quorum; afterwards the API learns that no pod is ready, and the Service has no endpoints.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
@@ -19,5 +19,5 @@ patches:
           httpGet: {host: 10.96.0.1, port: 443, scheme: HTTPS, path: /readyz}
           periodSeconds: 5
           timeoutSeconds: 3
-          successThreshold: 8
+          successThreshold: 14
           failureThreshold: 6
