@@ -1,4 +1,4 @@
-# A pod that no controller owns ends when the Kubernetes API is away, and nothing starts it again. In the snapshot it is ready.
+# A pod that no controller owns fails when the Kubernetes API is away, and nothing starts it again. In the snapshot it is ready.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:
