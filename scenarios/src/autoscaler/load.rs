@@ -65,6 +65,9 @@ impl Scenario for AutoscalerLoad {
             return Ok(());
         }
         record_untested(ctx, &targets);
+        for target in targets.iter().filter(|target| target.scale_up.is_null() && target.scale_down.is_null()) {
+            ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.autoscaler));
+        }
         ctx.phase(Phase::Control);
         let mut busy = Vec::new();
         for target in targets {
