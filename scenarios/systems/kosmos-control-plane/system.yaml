@@ -38,7 +38,7 @@ promises:
     reference: kosmos.md, Cluster Operations, Backup etcd
     overlays: [cluster]
   - id: upgrade
-    says: Nodes are drained, upgraded and brought back one after the other
+    says: For an upgrade, nodes are drained and put back into service one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
     expectations: [kubernetes.drains]
 

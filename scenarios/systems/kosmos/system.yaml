@@ -105,7 +105,7 @@ promises:
     reference: kosmos.md, Scaling Configuration, Horizontal Pod Autoscaler
     overlays: [production, printed]
   - id: upgrade
-    says: Nodes are drained, upgraded and brought back one after the other
+    says: For an upgrade, nodes are drained and put back into service one after the other
     reference: kosmos.md, Cluster Operations, Upgrade Procedure
     expectations: [kubernetes.drains]
     overlays: [production, printed, canary, canary-standin]
