@@ -14,3 +14,9 @@ spec:
         - name: nexus
           image: nexus-runtime:previous
           ports: [{name: http, containerPort: 3000}, {name: websocket, containerPort: 3001}]
+          envFrom:
+            - configMapRef: {name: nexus-runtime-config}
+          env:
+            - name: JWT_SECRET
+              valueFrom:
+                secretKeyRef: {name: nexus-runtime-secrets, key: JWT_SECRET}
