@@ -154,10 +154,18 @@ pub const DRAINS: Expectation = Expectation {
 
 pub const SCALES: Expectation = Expectation {
     id: "kubernetes.autoscales",
-    says: "Autoscalers add pods under load, the maximum number of replicas becomes ready, and pods are removed after the load",
+    says: "Autoscalers add pods under load, and the maximum number of replicas becomes ready",
     reason: "Without spare capacity or resource requests, an autoscaler cannot scale up under load",
     reference: "Kubernetes documentation, Horizontal Pod Autoscaling",
     page: "tasks/run-application/horizontal-pod-autoscale/",
+};
+
+pub const SCALES_DOWN: Expectation = Expectation {
+    id: "kubernetes.scales-down",
+    says: "Autoscalers remove pods after the load, down to their minimum",
+    reason: "Otherwise a single peak keeps the maximum number of replicas running",
+    reference: "Kubernetes documentation, Horizontal Pod Autoscaling",
+    page: "tasks/run-application/horizontal-pod-autoscale/#stabilization-window",
 };
 
 pub const SERVES: Expectation = Expectation {
@@ -177,7 +185,7 @@ pub const SPREADS: Expectation = Expectation {
 };
 
 /// All expectations.
-pub const ALL: [Expectation; 20] = [
+pub const ALL: [Expectation; 21] = [
     ACCEPTED,
     REFERS,
     STARTS,
@@ -196,6 +204,7 @@ pub const ALL: [Expectation; 20] = [
     BACKS_UP,
     DRAINS,
     SCALES,
+    SCALES_DOWN,
     SERVES,
     SPREADS,
 ];

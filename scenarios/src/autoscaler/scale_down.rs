@@ -100,12 +100,15 @@ impl Case {
     /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
         let mut check = target.check(ctx, names::SCALES_IN).when(Situation::ScaledDown);
+        if check.promise == expectation::SCALES.id {
+            expectation::SCALES_DOWN.id.clone_into(&mut check.promise);
+        }
         let mut promised = &Value::Null;
         if let Some((promise, rules)) = target.promised_rules(ctx.deployment(), "scaleDown") {
             check.promise = promise.to_owned();
             promised = rules;
         }
-        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != expectation::SCALES.id {
+        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != expectation::SCALES_DOWN.id {
             ctx.record(check.broken(Finding::ScaleDownDisabled));
             return None;
         }

@@ -169,6 +169,7 @@ fn judge_of_expectation(id: &str) -> Option<&'static str> {
         (expectation::BACKS_UP, "backup.postgres"),
         (expectation::DRAINS, "drain.nodes"),
         (expectation::SCALES, "autoscaler.load"),
+        (expectation::SCALES_DOWN, "autoscaler.scale-down"),
         (expectation::SERVES, "release.restart"),
         (expectation::SPREADS, "zone.loss"),
     ];
