@@ -63,7 +63,8 @@ fn excuse(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pres
         }
         // The moment lies within the failed requests, or is when the last pod became unready.
         Finding::FailedRequests { .. } | Finding::WithoutPods { .. } if result.is_broken() => {
-            readings.during(at_us, at_us).filter(Pressure::explains_any_delay)
+            let is_narrow = time_of_excess(result).is_some();
+            readings.during(at_us, at_us).filter(|it| it.explains_any_delay() || is_narrow && it.is_overload())
         }
         _ => {
             let (from_us, to_us) = time_of_excess(result)?;
@@ -105,6 +106,10 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         }
         Finding::Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. } => {
             (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
+        }
+        // A stall of the machine fails the requests that are in flight, and no later ones.
+        Finding::FailedRequests { failed, of, limit_percent, in_short_bursts: true } => {
+            (failed as f64 * 100.0 / of as f64 / limit_percent, at_us, at_us)
         }
         // The moment is that of the check, soon after the last job finished. How late the jobs were is unknown.
         Finding::JobsNotDone { ref states, limit_us, .. } if states.is_empty() => {
@@ -183,10 +188,16 @@ mod tests {
             Finding::JobsNotDone { of: 50, states, late: 5, limit_us: 10_000_000 }
         };
         let failed = || Finding::FailedRequests { failed: 8, of: 31, limit_percent: 10.0, in_short_bursts: false };
+        let burst =
+            |failed, limit_percent| Finding::FailedRequests { failed, of: 167, limit_percent, in_short_bursts: true };
         let timed_out = || Finding::TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None };
         for (finding, runnable, expected) in [
             (failed(), 20, Outcome::Broken),
             (failed(), 40, Outcome::Unknown),
+            (burst(2, 1.0), 20, Outcome::Unknown),
+            (burst(2, 1.0), 6, Outcome::Broken),
+            (burst(8, 1.0), 20, Outcome::Broken),
+            (burst(1, 0.0), 20, Outcome::Broken),
             (Finding::WithoutPods { us: 1 }, 20, Outcome::Broken),
             (Finding::WithoutPods { us: 1 }, 40, Outcome::Unknown),
             (timed_out(), 20, Outcome::Broken),
