@@ -60,14 +60,12 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
     Redactor::sparing(public(contract).into_iter().chain(rerun.names()).chain(scenarios)).naming(names)
 }
 
-/// What runs in place of each image. A stand-in program for an image that only other overlays use is left out.
+/// What runs in place of each image. Images that only other overlays use are left out.
 fn stand_ins(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
     let used = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     let used: Vec<&str> = used.map(images::without_tag).collect();
-    let is_unused = |image: &Image| {
-        let is_program = matches!(image.runs, ImageSource::Standin(_));
-        is_program && !used.is_empty() && !used.iter().any(|name| pattern::matches(&image.name.value, name))
-    };
+    let is_unused =
+        |image: &Image| !used.is_empty() && !used.iter().any(|name| pattern::matches(&image.name.value, name));
     let name = |image: &Image| Some((image.name.value.clone(), image.stand_in()?));
     contract.images.iter().filter(|image| !is_unused(image)).filter_map(name).collect()
 }
@@ -195,6 +193,7 @@ mod tests {
     fn stores_count_where_a_contract_promises_something_of_them() {
         let text = include_str!("../../../scenarios/systems/gorax/system.yaml");
         let mut contract = Contract::parse("c", text).unwrap();
+        contract.images.clear();
         assert!(ran_own_programs(&contract, &[]));
         contract.promises.clear();
         assert!(!ran_own_programs(&contract, &[]));
