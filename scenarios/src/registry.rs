@@ -90,11 +90,13 @@ mod tests {
 
     #[test]
     fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
-        use Capability::{DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, StopApi, StopNode};
+        use Capability::{
+            DrainNodes, EnterPods, HoldContainer, LoadPods, RestoreData, ReviewAccess, StopApi, StopNode,
+        };
         for (system, filter, needs) in [
             ("cordum", "backup", &[HoldContainer, RestoreData][..]),
             ("cordum", "drain", &[DrainNodes]),
-            ("nexus", "", &[StopNode, StopApi, DrainNodes, EnterPods, LoadPods]),
+            ("nexus", "", &[StopNode, StopApi, DrainNodes, EnterPods, LoadPods, ReviewAccess]),
         ] {
             let contract = systems::load(system).unwrap().contract;
             let selection = Selection { filters: vec![filter.to_owned()], ..Selection::default() };

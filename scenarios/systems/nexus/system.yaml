@@ -1,6 +1,5 @@
-# What the Nexus Runtime's deployment document promises, as data. It began as what `gauntlet init` proposed from
-# deploy/base; each entry was then checked against the document, and what that does not say was removed. The label of the pods, the
-# name JWT_SECRET, the protected path and the time limits, which it omits, were chosen here.
+# What the deployment document of Nexus Runtime promises, as data. Written from the document's words and never from the manifests
+# in deploy/, which are what is under test. The document omits most numbers: such fields must be set, and may have any value.
 name: nexus
 title: Nexus Runtime
 document: nexus.md
@@ -13,74 +12,93 @@ overlays:
 
 promises:
   - id: inventory
-    says: The runtime runs twice and answers HTTP on 3000 and WebSockets on 3001
-    reference: "nexus.md, Pod Specification and Probes; Deployment Strategy and Scaling"
+    says: Two pods run in a namespace of their own, and an internal Service leads to HTTP on 3000 and WebSockets on 3001
+    reference: nexus.md, Project Structure; Core Components; Architecture Overview; Deployment Strategy and Scaling
+  - id: resources
+    says: The container has requests and limits of CPU and memory
+    reference: nexus.md, Resource Requests and Limits
   - id: availability
-    says: At least one pod remains available during voluntary disruptions
-    reference: nexus.md, Pod Disruption Budget
-  - id: network
-    says: Only ingress-nginx and monitoring get in, on the listed ports; DNS and public HTTP and HTTPS get out
-    reference: "nexus.md, Network Policy: Ingress/Egress Control"
+    says: Pods prefer different nodes, and at least one stays available during voluntary disruptions
+    reference: nexus.md, Pod Anti-Affinity for High Availability; Pod Disruption Budget
+    expectations: [kubernetes.drains]
+  - id: updates
+    says: Updates are rolling, and leave at least one pod available
+    reference: nexus.md, Deployment Strategy and Scaling; Pod Disruption Budget
+    expectations: [kubernetes.rolling-restart]
   - id: scaling
-    says: Between 2 and 10 pods run, by their use of CPU and memory
+    says: The Deployment scales between 2 and 10 pods by the average utilization of CPU and memory
     reference: nexus.md, Horizontal Pod Autoscaling
+  - id: network
+    says: Only ingress-nginx and monitoring reach the pods, which reach only DNS and public addresses on 80 and 443
+    reference: "nexus.md, Network Policy: Ingress/Egress Control; Network Policy Enforcement"
   - id: ingress
-    says: The ingress leads to HTTP at / and to WebSockets at /panels, with timeouts for long connections
+    says: ingress-nginx routes / to the HTTP port and /panels to the WebSocket port, and keeps long-running connections open
     reference: nexus.md, Ingress Configuration for HTTP and WebSocket
   - id: security
-    says: Pods run as a user without rights, without capabilities and with a read-only root
-    reference: nexus.md, Service Account and Security Context
-  # `troubleshooting.probes` has the restart.
+    says: Pods run as non-root with a read-only root, no capabilities, no privilege escalation and a minimal service account
+    reference: nexus.md, Service Account and Security Context; Security Hardening
   - id: liveness
-    says: The liveness probe asks for /health on the HTTP port
-    reference: nexus.md, Pod Specification and Probes
+    says: Both probes request /health; failing liveness restarts the container, and failing readiness marks the pod not ready
+    reference: nexus.md, Pod Specification and Probes; Health and Readiness Flow
   - id: metrics
-    says: Annotations tell Prometheus to scrape /metrics on 3000
+    says: Annotations of the pods let Prometheus scrape /metrics on port 3000
     reference: nexus.md, Pod Specification and Probes
+    enforcedBy: nexus-runtime
   - id: settings
-    says: The runtime has its settings from a ConfigMap and the JWT secret from a Secret
-    reference: nexus.md, Environment Variables and Configuration
+    says: The ConfigMap defines the environment variables of the runtime, and the cache has a volume
+    reference: nexus.md, Core Components; Environment Variables and Configuration; Performance Considerations
     enforcedBy: nexus-runtime
   - id: authentication
-    says: Protected endpoints need a JWT that is signed with the JWT secret
-    reference: nexus.md, Security Hardening
+    says: Protected endpoints need a JWT in the Authorization header, signed with the secret from the Secret
+    reference: nexus.md, Security Hardening; Environment Variables and Configuration; Troubleshooting Guide
     enforcedBy: nexus-runtime
-  - id: updates
-    says: Rolling updates replace pods
-    reference: nexus.md, Deployment Strategy and Scaling
-    expectations: [kubernetes.rolling-restart]
   - id: troubleshooting.probes
-    says: Pods fail their readiness and are restarted where /health is not available
-    reference: nexus.md, Troubleshooting Guide
-  # `authentication` has the requests without the header.
+    says: Pods fail their probes where /health is not available or the program does not start
+    reference: nexus.md, Troubleshooting Guide, Pods failing readiness/liveness
   - id: troubleshooting.authentication
-    says: Authentication fails where the JWT secret is not present or the Authorization header is missing
-    reference: nexus.md, Troubleshooting Guide
-    enforcedBy: nexus-runtime
+    says: The JWT secret has to be present in the Secret and referenced correctly
+    reference: nexus.md, Troubleshooting Guide, Authentication failures
   - id: troubleshooting.ingress
-    says: The ingress reaches no pods where the Service's selector does not match their labels
-    reference: nexus.md, Troubleshooting Guide
+    says: The Ingress does not reach the pods where the selector of the Service does not match their labels
+    reference: nexus.md, Troubleshooting Guide, Ingress not reaching pods
   - id: troubleshooting.scaling
-    says: Nothing scales where the autoscaler's metrics are not available
-    reference: nexus.md, Troubleshooting Guide
+    says: Autoscaling does not trigger where the metrics of the autoscaler are not available
+    reference: nexus.md, Troubleshooting Guide, Autoscaling not triggering
   - id: troubleshooting.network
-    says: The NetworkPolicy has to allow traffic from ingress-nginx
-    reference: nexus.md, Troubleshooting Guide
+    says: Requests do not arrive where the NetworkPolicy does not allow ingress-nginx
+    reference: nexus.md, Troubleshooting Guide, Network connectivity issues
 
+# The document names neither the key of the Secret nor its variable.
 prerequisites:
   namespaces: [nexus-runtime]
-  promise: settings
+  promise: authentication
   secrets:
     - name: nexus-runtime-secrets
       namespace: nexus-runtime
-      values: {JWT_SECRET: {random-hex: 32}}
+      values:
+        JWT_SECRET: {random-hex: 32}
 
-# The image is not public, so the program in standins/ runs in its place. With the real image, `/execute/report` has to be replaced
-# by one of its protected paths.
+# The image is not public. A stand-in serves /health, /metrics, WebSockets and the protected path /execute/report.
 images:
   - name: nexus-runtime
     runs: {standin: nexus-runtime}
 
+security:
+  - name: hardened
+    runAsNonRoot: true
+    readOnlyRoot: true
+    allowPrivilegeEscalation: false
+    dropCapabilities: [ALL]
+    serviceAccount: nexus-runtime
+    # The document calls the account an "RBAC identity", and does not rule out its token.
+    apiToken: true
+    promise: security
+
+# "Minimal" permissions are read as none: the document lists no Role, and no use of the Kubernetes API.
+access:
+  - {account: nexus-runtime, namespace: nexus-runtime, may: [], promise: security}
+
+# The document names no protected path, no issuer and no audience. The path is the stand-in's.
 tokens:
   - name: user
     workload: nexus-runtime
@@ -89,37 +107,28 @@ tokens:
     secret: {secret: nexus-runtime-secrets, key: JWT_SECRET}
     promise: authentication
 
-security:
-  - name: hardened
-    runAsNonRoot: true
-    readOnlyRoot: true
-    dropCapabilities: [ALL]
-    serviceAccount: nexus-runtime
-    # The document does not speak of tokens.
-    apiToken: true
-    promise: security
-
 workloads:
   - name: nexus-runtime
     kind: Deployment
     namespace: nexus-runtime
     labels: {app: nexus-runtime}
+    container: nexus-runtime
     replicas: 2
     ports:
       - {name: http, port: 3000}
       - {name: websocket, port: 3001}
     probe: {http: {port: 3000, path: /health}}
-    service: nexus-runtime
     security: hardened
+    service: nexus-runtime
     spread: true
     promise: inventory
 
+# The document counts upgrades among the voluntary disruptions.
 quorums:
   - workload: nexus-runtime
     minReady: 1
-    # The document counts upgrades among the voluntary disruptions.
     duringRollouts: true
-    because: one pod remains available
+    because: at least one pod remains available
     promise: availability
 
 budgets:
@@ -128,6 +137,21 @@ budgets:
     allows: {minAvailable: 1}
     promise: availability
 
+autoscalers:
+  - {workload: nexus-runtime, min: 2, max: 10, promise: scaling}
+
+# The document gives neither the host nor the time-outs. "Long-running" is read as longer than nginx's default of a minute.
+ingresses:
+  - name: nexus-runtime
+    routes:
+      - {path: /, workload: nexus-runtime, port: 3000, slowResponses: true}
+      - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
+    annotations:
+      nginx.ingress.kubernetes.io/proxy-read-timeout: "*"
+      nginx.ingress.kubernetes.io/proxy-send-timeout: "*"
+    promise: ingress
+
+# The rules are read as complete. So DNS over TCP is denied.
 network:
   promise: network
   restrictedIngress: [nexus-runtime]
@@ -140,41 +164,26 @@ network:
     - from: [ingress-nginx]
       to: [nexus-runtime]
       ports: [3000, 3001]
-      reference: "Ingress: HTTP and WebSocket ports"
+      reference: "Network Policy: from the namespace ingress-nginx to the HTTP and WebSocket ports"
     - from: [monitoring]
       to: [nexus-runtime]
       ports: [3000]
-      reference: "Ingress: metrics port"
+      reference: "Network Policy: from the namespace monitoring to the metrics port"
   egress:
     - from: [nexus-runtime]
       to: [dns]
       ports: [53]
       protocols: [udp]
-      reference: "Egress: DNS"
+      reference: "Network Policy: UDP 53 to kube-dns"
     - from: [nexus-runtime]
       to: [outside]
       ports: [80, 443]
-      reference: "Egress: HTTP/HTTPS"
+      reference: "Network Policy: TCP 80 and 443 to public addresses, without the ranges of RFC 1918"
   open:
     - from: [nexus-runtime]
       to: [metadata]
       ports: [80, 443]
       reference: public addresses, excluding those of RFC 1918; the metadata service's is neither public nor among these
-
-# The document leaves the percentages out.
-autoscalers:
-  - {workload: nexus-runtime, min: 2, max: 10, promise: scaling}
-
-ingresses:
-  - name: nexus-runtime
-    routes:
-      - {path: /, workload: nexus-runtime, port: 3000, slowResponses: true}
-      - {path: /panels, workload: nexus-runtime, port: 3001, websocket: true}
-    # The document has no amounts. Hundreds of seconds exceed the default of 60.
-    annotations:
-      nginx.ingress.kubernetes.io/proxy-read-timeout: "*00"
-      nginx.ingress.kubernetes.io/proxy-send-timeout: "*00"
-    promise: ingress
 
 monitoring:
   from: monitoring
@@ -182,88 +191,302 @@ monitoring:
     - {name: nexus-runtime, foundBy: annotations, workload: nexus-runtime, portName: http, port: 3000, path: /metrics}
   promise: metrics
 
+# The document has no limits for downtime or errors, so those of the scenarios apply.
+endpoints:
+  - {name: nexus-runtime, promise: availability}
+  - name: api
+    url: http://nexus-runtime.nexus-runtime.svc:3000/execute/report
+    expect: 200
+    token: user
+    promise: availability
+  - name: panels
+    url: ws://nexus-runtime.nexus-runtime.svc:3001/panels
+    promise: availability
+
+# In `lacks`, `null` requires a field, and "**" matches any text.
 objects:
-  # What may be done with the API's token.
-  - {kind: RoleBinding, namespace: nexus-runtime, absent: true, promise: security}
-  - {kind: ClusterRoleBinding, absent: true, promise: security}
+  - kind: Namespace
+    name: nexus-runtime
+    has: {metadata: {name: nexus-runtime}}
+    promise: inventory
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {scheme: HTTPS}}}]}}}}
+    has: {spec: {template: {spec: {containers: [{name: nexus-runtime, image: "nexus-runtime:latest"}]}}}}
+    promise: inventory
+  # The document has one number for each port, so the Service is taken to keep it.
+  - kind: Service
+    name: nexus-runtime
+    namespace: nexus-runtime
+    exactly: {spec: {selector: {app: nexus-runtime}, ports: [{name: http, port: 3000}, {name: websocket, port: 3001}]}}
+    promise: inventory
+  # The ports are exposed "internally": by no Service of another type, and not on the nodes.
+  - kind: Service
+    namespace: nexus-runtime
+    ifSet: {spec: {type: ClusterIP}}
+    promise: inventory
+  - kind: Service
+    namespace: nexus-runtime
+    lacks: {spec: {externalIPs: ["**"]}}
+    promise: inventory
+  - kind: Service
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {clusterIP: None}}
+    promise: inventory
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{ports: [{hostPort: 3000}]}]}}}}
+    promise: inventory
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{ports: [{hostPort: 3001}]}]}}}}
+    promise: inventory
+
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, resources: {requests: {cpu: null}}}]}}}}
+    promise: resources
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, resources: {requests: {memory: null}}}]}}}}
+    promise: resources
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, resources: {limits: {cpu: null}}}]}}}}
+    promise: resources
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, resources: {limits: {memory: null}}}]}}}}
+    promise: resources
+
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has:
+      spec:
+        template:
+          spec:
+            containers:
+              - name: nexus-runtime
+                livenessProbe: {httpGet: {path: /health, port: http}}
+                readinessProbe: {httpGet: {path: /health, port: http}}
     promise: liveness
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    lacks: {spec: {strategy: {type: Recreate}}}
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {httpGet: {scheme: HTTPS}}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {httpGet: {host: "**"}}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {initialDelaySeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {periodSeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {timeoutSeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {failureThreshold: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {scheme: HTTPS}}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {httpGet: {host: "**"}}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {initialDelaySeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {periodSeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {timeoutSeconds: null}}]}}}}
+    promise: liveness
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, readinessProbe: {failureThreshold: null}}]}}}}
+    promise: liveness
+  # A pod that is marked not ready must get no requests.
+  - kind: Service
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {publishNotReadyAddresses: true}}
+    promise: liveness
+
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has:
+      spec:
+        template:
+          metadata: {annotations: {prometheus.io/scrape: "true", prometheus.io/port: "3000", prometheus.io/path: /metrics}}
+    promise: metrics
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    ifSet: {spec: {template: {metadata: {annotations: {prometheus.io/scheme: http}}}}}
+    promise: metrics
+
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has:
+      spec:
+        template:
+          spec:
+            affinity:
+              podAntiAffinity:
+                preferredDuringSchedulingIgnoredDuringExecution: [{podAffinityTerm: {topologyKey: kubernetes.io/hostname}}]
+    promise: availability
+  # The weight is "high", without a number. Only the lowest possible one is rejected.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks:
+      spec:
+        template:
+          spec:
+            affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]}}
+    promise: availability
+  # Different nodes are preferred: they are not required, and nothing keeps the pods on one node.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks:
+      spec:
+        template:
+          spec:
+            affinity:
+              podAntiAffinity:
+                requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname}]
+    promise: availability
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks:
+      spec:
+        template:
+          spec:
+            affinity:
+              podAffinity:
+                requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname}]
+    promise: availability
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {nodeName: "**"}}}}
+    promise: availability
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {nodeSelector: {kubernetes.io/hostname: "**"}}}}}
+    promise: availability
+  # The document lists one budget. A second one for the same pods would block every eviction.
+  - kind: PodDisruptionBudget
+    namespace: nexus-runtime
+    has: {metadata: {name: nexus-runtime}}
+    promise: availability
+
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    ifSet: {spec: {paused: false, strategy: {type: RollingUpdate}}}
+    promise: updates
+  # "Appropriate" has no number. These values allow a rollout to stop both pods.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: 2}}}}
     promise: updates
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {strategy: {rollingUpdate: {maxUnavailable: "100%"}}}}
     promise: updates
+
+  - kind: HorizontalPodAutoscaler
+    name: nexus-runtime
+    namespace: nexus-runtime
+    exactly:
+      spec:
+        scaleTargetRef: {kind: Deployment, name: nexus-runtime}
+        metrics:
+          - {type: Resource, resource: {name: cpu, target: {type: Utilization}}}
+          - {type: Resource, resource: {name: memory, target: {type: Utilization}}}
+    promise: scaling
+  # "Dynamic scaling" is read as both directions.
+  - kind: HorizontalPodAutoscaler
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {behavior: {scaleUp: {selectPolicy: Disabled}}}}
+    promise: scaling
+  - kind: HorizontalPodAutoscaler
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {behavior: {scaleDown: {selectPolicy: Disabled}}}}
+    promise: scaling
+
+  - kind: ServiceAccount
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has: {metadata: {name: nexus-runtime}}
+    promise: security
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    has: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {name: nexus-runtime-secrets}}}]}]}}}}
-    promise: settings
+    has:
+      spec:
+        template:
+          spec:
+            serviceAccountName: nexus-runtime
+            securityContext: {runAsNonRoot: true}
+            containers:
+              - name: nexus-runtime
+                securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+    promise: security
+  # "Non-root user and filesystem groups": the ids are set, and none is 0.
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    has: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {key: JWT_SECRET}}}]}]}}}}
-    lacks: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {optional: true}}}]}]}}}}
-    promise: troubleshooting.authentication
-  # An empty list stands for any list.
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{securityContext: {capabilities: {add: []}}}]}}}}
+    lacks: {spec: {template: {spec: {securityContext: {runAsUser: null}}}}}
     promise: security
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {template: {spec: {securityContext: {runAsUser: 0}}}}}
     promise: security
-  - kind: NetworkPolicy
-    name: nexus-runtime
-    namespace: nexus-runtime
-    exactly:
-      spec:
-        policyTypes: [Ingress, Egress]
-        # The document names no labels: `network.matrix` tests which namespaces and pods the rules select.
-        ingress:
-          - ports: [{port: 3000}, {port: 3001}]
-          - ports: [{port: 3000}]
-        egress:
-          - ports: [{protocol: UDP, port: 53}]
-          - to: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}}]
-            ports: [{port: 80}, {port: 443}]
-    promise: network
-  - kind: HorizontalPodAutoscaler
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {behavior: {scaleUp: {selectPolicy: Disabled}}}}
-    promise: scaling
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has: {spec: {template: {spec: {containers: [{resources: {requests: {cpu: "*m", memory: "*Mi"}}}]}}}}
-    promise: scaling
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {cpu: null}}}]}}}}
-    promise: scaling
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {containers: [{resources: {limits: {memory: null}}}]}}}}
-    promise: scaling
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {securityContext: {runAsGroup: 0}}}}}
-    promise: security
-  # Both groups must be set; the document gives no values.
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
@@ -272,49 +495,215 @@ objects:
   - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    lacks: {spec: {template: {spec: {securityContext: {fsGroup: null}}}}}
+    lacks: {spec: {template: {spec: {securityContext: {runAsGroup: 0}}}}}
     promise: security
-  - kind: Service
+  - kind: Deployment
     name: nexus-runtime
     namespace: nexus-runtime
-    ifSet: {spec: {type: ClusterIP}}
-    promise: network
+    lacks: {spec: {template: {spec: {securityContext: {fsGroup: null}}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {securityContext: {fsGroup: 0}}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {securityContext: {supplementalGroups: [0]}}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{securityContext: {runAsNonRoot: false}}]}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{securityContext: {runAsUser: 0}}]}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{securityContext: {runAsGroup: 0}}]}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{securityContext: {privileged: true}}]}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{securityContext: {capabilities: {add: ["**"]}}}]}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {initContainers: [{securityContext: {capabilities: {add: ["**"]}}}]}}}}
+    promise: security
+  # "Least privilege" is read as no access to the processes and files of the node.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {hostPID: true}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {hostIPC: true}}}}
+    promise: security
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {volumes: [{hostPath: {path: "/*"}}]}}}}
+    promise: security
+
+  # The document names no variable. The ConfigMap "defines" them, so it is imported as a whole, under its own keys.
+  - kind: ConfigMap
+    name: nexus-runtime-config
+    namespace: nexus-runtime
+    lacks: {data: null}
+    promise: settings
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has:
+      spec:
+        template:
+          spec:
+            containers: [{name: nexus-runtime, envFrom: [{configMapRef: {name: nexus-runtime-config}}]}]
+    promise: settings
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{envFrom: [{configMapRef: {name: nexus-runtime-config, optional: true}}]}]}}}}
+    promise: settings
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{envFrom: [{configMapRef: {name: nexus-runtime-config}, prefix: "**"}]}]}}}}
+    promise: settings
+  # The root is read-only, so the cache needs a volume. Its name, path and size are not given.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{name: nexus-runtime, volumeMounts: null}]}}}}
+    promise: settings
+
+  # The secret may come by `env` or by `envFrom`, but only from the Secret, and pods must not start without it.
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: null}}]}]}}}}
+    promise: authentication
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, value: "**"}]}]}}}}
+    promise: authentication
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {optional: true}}}]}]}}}}
+    promise: authentication
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {containers: [{envFrom: [{secretRef: {name: nexus-runtime-secrets, optional: true}}]}]}}}}
+    promise: authentication
+  - kind: ConfigMap
+    name: nexus-runtime-config
+    namespace: nexus-runtime
+    lacks: {data: {JWT_SECRET: "**"}}
+    promise: authentication
+
+  - kind: Ingress
+    name: nexus-runtime
+    namespace: nexus-runtime
+    exactly:
+      spec:
+        ingressClassName: nginx
+        rules:
+          - http:
+              paths:
+                - {path: /, backend: {service: {name: nexus-runtime}}}
+                - {path: /panels, backend: {service: {name: nexus-runtime}}}
+    promise: ingress
+  - kind: Ingress
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {rules: [{host: null}]}}
+    promise: ingress
+  # The root stands for the whole HTTP API, so paths below it have to arrive, and unchanged.
   - kind: Ingress
     name: nexus-runtime
     namespace: nexus-runtime
     lacks: {spec: {rules: [{http: {paths: [{path: /, pathType: Exact}]}}]}}
     promise: ingress
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    lacks: {spec: {template: {metadata: {annotations: {prometheus.io/scheme: https}}}}}
-    promise: metrics
   - kind: Ingress
     name: nexus-runtime
     namespace: nexus-runtime
-    has:
+    lacks: {metadata: {annotations: {nginx.ingress.kubernetes.io/rewrite-target: /}}}
+    promise: ingress
+  # The document does not name the WebSocket annotation. One of its two usual names has to point to the Service.
+  - kind: Ingress
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {metadata: {annotations: {nginx.ingress.kubernetes.io/websocket-services: null, nginx.org/websocket-services: null}}}
+    promise: ingress
+  - kind: Ingress
+    name: nexus-runtime
+    namespace: nexus-runtime
+    ifSet:
       metadata:
         annotations:
           nginx.ingress.kubernetes.io/websocket-services: nexus-runtime
-      spec: {ingressClassName: nginx}
+          nginx.org/websocket-services: nexus-runtime
+          nginx.ingress.kubernetes.io/backend-protocol: HTTP
+          kubernetes.io/ingress.class: nginx
     promise: ingress
-  - kind: HorizontalPodAutoscaler
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has: {spec: {metrics: [{resource: {name: cpu, target: {type: Utilization}}}, {resource: {name: memory, target: {type: Utilization}}}]}}
-    promise: scaling
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has: {spec: {template: {spec: {containers: [{livenessProbe: {httpGet: {path: /health, port: http}}}]}}}}
-    promise: liveness
-  - kind: Deployment
-    name: nexus-runtime
-    namespace: nexus-runtime
-    has: {spec: {template: {spec: {containers: [{envFrom: [{configMapRef: {name: nexus-runtime-config}}]}]}}}}
-    promise: settings
 
+  # One rule for each line of the document, since probes cannot try every port and namespace. Namespaces are selected by the
+  # label that Kubernetes gives them.
+  - kind: NetworkPolicy
+    name: nexus-runtime
+    namespace: nexus-runtime
+    exactly:
+      spec:
+        podSelector: {matchLabels: {app: nexus-runtime}}
+        policyTypes: [Ingress, Egress]
+        ingress:
+          - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}]
+            ports: [{port: 3000}, {port: 3001}]
+          - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+            ports: [{port: 3000}]
+        egress:
+          - to: [{podSelector: {matchLabels: {k8s-app: kube-dns}}}]
+            ports: [{protocol: UDP, port: 53}]
+          - to: [{ipBlock: {cidr: 0.0.0.0/0}}]
+            ports: [{port: 80}, {port: 443}]
+    promise: network
+  # Further ranges that are not public may be excepted too.
+  - kind: NetworkPolicy
+    name: nexus-runtime
+    namespace: nexus-runtime
+    has: {spec: {egress: [{to: [{ipBlock: {except: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}}]}]}}
+    promise: network
+  # The document lists one policy. A second one could only allow more, and none applies on the network of the node.
+  - kind: NetworkPolicy
+    namespace: nexus-runtime
+    has: {metadata: {name: nexus-runtime}}
+    promise: network
+  - kind: Deployment
+    name: nexus-runtime
+    namespace: nexus-runtime
+    lacks: {spec: {template: {spec: {hostNetwork: true}}}}
+    promise: network
+
+# The guide lists what to check. Each cause here is one of these checks, made to fail.
 troubleshooting:
+  # Nothing listens on this port, so /health is not available to the probe.
   - symptom: Pods failing readiness
     cause:
       kind: Deployment
@@ -331,17 +720,30 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: nexus-runtime, livenessProbe: {httpGet: {port: 3999}}}]}}}
     seen: restarted
     promise: troubleshooting.probes
-  # The real symptom of a missing JWT secret (finding 3).
-  - symptom: CreateContainerConfigError
-    cause: {kind: Secret, name: nexus-runtime-secrets, namespace: nexus-runtime, data: {JWT_SECRET: null}, restarts: nexus-runtime}
+  - symptom: "Pods failing readiness/liveness: startup errors"
+    cause:
+      kind: Deployment
+      name: nexus-runtime
+      namespace: nexus-runtime
+      spec: {template: {spec: {containers: [{name: nexus-runtime, command: [/no-such-program]}]}}}
+    seen: {status: CrashLoopBackOff}
+    promise: troubleshooting.probes
+  # A reference to a key that is not in the Secret shows on new pods. Requests without the header are judged under `tokens`.
+  - symptom: Authentication failures
+    cause:
+      kind: Deployment
+      name: nexus-runtime
+      namespace: nexus-runtime
+      spec:
+        template:
+          spec:
+            containers:
+              - name: nexus-runtime
+                env: [{name: JWT_SECRET, valueFrom: {secretKeyRef: {name: nexus-runtime-secrets, key: NO_SUCH_KEY}}}]
     seen: {status: CreateContainerConfigError}
     promise: troubleshooting.authentication
   - symptom: Ingress not reaching pods
-    cause:
-      kind: Service
-      name: nexus-runtime
-      namespace: nexus-runtime
-      spec: {selector: {app: nexus}}
+    cause: {kind: Service, name: nexus-runtime, namespace: nexus-runtime, spec: {selector: {app: no-such-app}}}
     seen: {route-silent: nexus-runtime}
     promise: troubleshooting.ingress
   - symptom: Autoscaling not triggering
@@ -350,29 +752,26 @@ troubleshooting:
       name: nexus-runtime
       namespace: nexus-runtime
       spec:
-        metrics: [{type: Pods, pods: {metric: {name: no-such-metric}, target: {type: AverageValue, averageValue: "10"}}}]
+        metrics: [{type: Pods, pods: {metric: {name: no_such_metric}, target: {type: AverageValue, averageValue: "1"}}}]
     seen: not-scaled
     promise: troubleshooting.scaling
+  # Only the rule for monitoring is left.
   - symptom: Network connectivity issues
-    cause: {kind: NetworkPolicy, name: nexus-runtime, namespace: nexus-runtime, spec: {ingress: []}}
+    cause:
+      kind: NetworkPolicy
+      name: nexus-runtime
+      namespace: nexus-runtime
+      spec:
+        ingress:
+          - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+            ports: [{protocol: TCP, port: 3000}]
     seen: {route-silent: nexus-runtime}
     promise: troubleshooting.network
-
-steadyState:
-  within: 5m
-
-endpoints:
-  - name: executions
-    url: http://nexus-runtime.nexus-runtime.svc:3000/execute/report
-    token: user
-    expect: 200
-    promise: inventory
-  - {name: panels, url: 'ws://nexus-runtime.nexus-runtime.svc:3001/panels', promise: inventory}
 
 # The document has no time limit for a node drain.
 objectives:
   drain:
     within: 5m
     unavailableAtMost: []
-    plainLossPercent: 1
+    plainLossPercent: 0
     promise: availability

@@ -121,12 +121,14 @@
             ],
             "image": "nexus-runtime:latest",
             "livenessProbe": {
+              "failureThreshold": 3,
               "httpGet": {
                 "path": "/health",
                 "port": "http"
               },
               "initialDelaySeconds": 5,
-              "periodSeconds": 10
+              "periodSeconds": 10,
+              "timeoutSeconds": 1
             },
             "name": "nexus-runtime",
             "ports": [
@@ -140,12 +142,14 @@
               }
             ],
             "readinessProbe": {
+              "failureThreshold": 3,
               "httpGet": {
                 "path": "/health",
                 "port": "http"
               },
               "initialDelaySeconds": 1,
-              "periodSeconds": 2
+              "periodSeconds": 2,
+              "timeoutSeconds": 1
             },
             "resources": {
               "limits": {

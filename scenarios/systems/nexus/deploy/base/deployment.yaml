@@ -79,10 +79,14 @@ spec:
             httpGet: {path: /health, port: http}
             initialDelaySeconds: 5
             periodSeconds: 10
+            timeoutSeconds: 1
+            failureThreshold: 3
           readinessProbe:
             httpGet: {path: /health, port: http}
             initialDelaySeconds: 1
             periodSeconds: 2
+            timeoutSeconds: 1
+            failureThreshold: 3
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: jwt-secret-in-the-open
   annotations:
-    gauntlet.test/breaks: settings
+    gauntlet.test/breaks: authentication
     gauntlet.test/check: deployment.conformance/secret-values
 resources:
   - ../../../deploy/base

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: jwt-secret-may-be-absent
   annotations:
-    gauntlet.test/breaks: troubleshooting.authentication
+    gauntlet.test/breaks: authentication
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: no-resource-limits
   annotations:
-    gauntlet.test/breaks: scaling
+    gauntlet.test/breaks: resources
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base

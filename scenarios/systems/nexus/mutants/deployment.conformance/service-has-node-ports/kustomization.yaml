@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: service-has-node-ports
   annotations:
-    gauntlet.test/breaks: network
+    gauntlet.test/breaks: inventory
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base

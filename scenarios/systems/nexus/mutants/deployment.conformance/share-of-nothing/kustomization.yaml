@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: share-of-nothing
   annotations:
-    gauntlet.test/breaks: scaling
+    gauntlet.test/breaks: resources
     gauntlet.test/check: deployment.conformance/fields
 resources:
   - ../../../deploy/base

@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: cache-below-the-read-only-root
   annotations:
-    gauntlet.test/breaks: inventory
+    gauntlet.test/breaks: availability
     gauntlet.test/check: deployment.ready/service-answers
 resources:
   - ../../../deploy/base

@@ -5,7 +5,7 @@ metadata:
   name: account-may-edit
   annotations:
     gauntlet.test/breaks: security
-    gauntlet.test/check: deployment.conformance/fields
+    gauntlet.test/check: security.access/permissions
 resources:
   - ../../../deploy/base
   - rights.yaml
