@@ -73,6 +73,10 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
+      - name: Install the Kyverno CLI, which one mutant needs
+        run: |
+          conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
+          sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" GAUNTLET_REQUIRE_ALL=1
           cargo test --no-fail-fast -p gauntlet -p scenarios --test agent_image --test e2e -- --include-ignored --skip 'parts::'
@@ -95,6 +99,10 @@ jobs:
         system: [cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
     steps:
       - uses: actions/checkout@v5
+      - name: Install the Kyverno CLI, which one mutant needs
+        run: |
+          conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
+          sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
       - run: cargo build --locked --package gauntlet
       - run: sudo target/debug/gauntlet audit ${{ matrix.system }}
   # The scenarios that stop a control plane, with their mutants. No embedded cluster has one of several nodes.

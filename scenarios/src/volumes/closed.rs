@@ -1,8 +1,9 @@
 //! Checks that a policy denies pods access to other pods' volumes, by creating such a pod in a server-side dry run.
 //!
-//! Such policies are enforced by an engine that a cluster may lack. Then only their text can be judged, and the result
-//! says so.
+//! Such policies are enforced by an engine that a cluster may lack. Then the Kyverno CLI evaluates a Kyverno policy
+//! for the same pods, if it is installed. Otherwise only the policy's text can be judged, and the result says so.
 
+use super::kyverno::{self, Kyverno};
 use super::own;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
@@ -21,7 +22,7 @@ use serde_json::{Value, json};
 /// The state of the policy engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Engine {
-    /// An engine has written the policy's status.
+    /// An engine has written the policy's status, or evaluates it offline.
     Works,
     /// No engine has processed the policy.
     Absent,
@@ -35,12 +36,16 @@ pub async fn judge(
     claims: &[PersistentVolumeClaim],
     closed: &ClosedVolume,
 ) -> Result<CheckResult, Error> {
-    let engine = engine(ctx, &closed.by).await?;
+    let rendered = ctx.rendered_objects().await?;
+    let written = rendered.iter().chain(ctx.left_out()).find(|object| is(&closed.by, object));
+    let engine = engine(ctx, &closed.by, written.is_some()).await?;
+    let offline = written.filter(|_| engine == Engine::Absent).and_then(Kyverno::of);
+    let engine = if offline.is_some() { Engine::Works } else { engine };
     let policy = format!("{} {}", closed.by.kind, closed.by.name);
     let mut last = None;
     for claim in claims {
-        let owner = refusal(ctx, claim, &closed.but_not_to).await?;
-        let stranger = refusal(ctx, claim, &closed.to).await?;
+        let owner = refusal(ctx, offline.as_ref(), claim, &closed.but_not_to).await?;
+        let stranger = refusal(ctx, offline.as_ref(), claim, &closed.to).await?;
         let result = decide(check, &policy, engine, owner, stranger);
         if result.outcome != Outcome::Held {
             return Ok(result);
@@ -66,16 +71,22 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     }
 }
 
-/// Whether an admission webhook or a ValidatingAdmissionPolicy denied a request. They choose their own status codes.
+/// Whether an admission webhook, a ValidatingAdmissionPolicy or the Kyverno CLI denied a request. They choose their own
+/// status codes.
 fn is_denial(message: &str) -> bool {
-    [("admission webhook ", " denied the request"), ("ValidatingAdmissionPolicy ", " denied request")]
-        .iter()
-        .any(|(who, what)| message.contains(who) && message.contains(what))
+    [
+        ("admission webhook ", " denied the request"),
+        ("ValidatingAdmissionPolicy ", " denied request"),
+        (kyverno::DENIED, ""),
+    ]
+    .iter()
+    .any(|(who, what)| message.contains(who) && message.contains(what))
 }
 
-/// Why the API server would refuse a pod with these labels that mounts the claim; `None` if it would admit it.
+/// Why the API server or `offline` would refuse a pod with these labels that mounts the claim; `None` if it is admitted.
 async fn refusal(
     ctx: &ScenarioContext,
+    offline: Option<&Kyverno<'_>>,
     claim: &PersistentVolumeClaim,
     labels: &Labels,
 ) -> Result<Option<String>, Error> {
@@ -88,7 +99,10 @@ async fn refusal(
         .with_context(|| "cannot build a pod that mounts a volume")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), &namespace);
     match api.create(&PostParams { dry_run: true, ..PostParams::default() }, &pod).await {
-        Ok(_) => Ok(None),
+        Ok(admitted) => match offline {
+            Some(kyverno) => kyverno.refusal(&admitted).await,
+            None => Ok(None),
+        },
         Err(kube::Error::Api(status)) if (400..500).contains(&status.code) => {
             Ok(Some(error_message(&kube::Error::Api(status))))
         }
@@ -98,14 +112,15 @@ async fn refusal(
     }
 }
 
+fn is(policy: &Policy, object: &Value) -> bool {
+    object["kind"] == policy.kind.as_str() && object["metadata"]["name"] == policy.name.as_str()
+}
+
 /// Whether an engine enforces the policy: engines write its status once they have processed it.
-async fn engine(ctx: &ScenarioContext, policy: &Policy) -> Result<Engine, Error> {
-    let is_it =
-        |object: &&Value| object["kind"] == policy.kind.as_str() && object["metadata"]["name"] == policy.name.as_str();
-    let Some(deployed) = ctx.deployed_objects().iter().find(is_it) else {
+async fn engine(ctx: &ScenarioContext, policy: &Policy, is_written: bool) -> Result<Engine, Error> {
+    let Some(deployed) = ctx.deployed_objects().iter().find(|object| is(policy, object)) else {
         // Objects that would have no effect on this cluster are not deployed.
-        let is_left_out = ctx.rendered_objects().await?.iter().chain(ctx.left_out()).any(|object| is_it(&object));
-        return Ok(if is_left_out { Engine::Absent } else { Engine::WithoutPolicy });
+        return Ok(if is_written { Engine::Absent } else { Engine::WithoutPolicy });
     };
     let Some(api) = apply::api_of(ctx.access(), deployed).await? else { return Ok(Engine::Absent) };
     let found = api.get_opt(&policy.name).await;

@@ -5,9 +5,11 @@
 //!
 //! - `own`: the run's test claims and pods
 //! - `shared`, `bound`, `retained`, `closed`: the promises
+//! - `kyverno`: evaluates a policy where Kyverno does not run
 
 mod bound;
 mod closed;
+mod kyverno;
 pub(crate) mod own;
 mod retained;
 mod shared;

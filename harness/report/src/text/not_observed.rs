@@ -71,14 +71,16 @@ pub fn not_observed(reason: &NotObserved) -> String {
         }
         NotObserved::NoPolicyEngine { policy } => {
             return format!(
-                "this cluster has no policy engine that enforces {policy}: only its text can be compared, by deployment.conformance"
+                "this cluster has no policy engine that enforces {policy}: only its text is compared, by deployment.conformance; a Kyverno policy is evaluated if the Kyverno CLI is installed"
             );
         }
         NotObserved::NoNodeToDrain => "no node that may be drained runs pods of the deployment",
         NotObserved::NodesStay => "nodes of this cluster cannot be stopped",
         NotObserved::NoOtherRelease => "there is no other release of the images that run on this cluster",
         NotObserved::ConfigurationInUse { workload } => {
-            return format!("only {workload} itself could tell which configuration it uses");
+            return format!(
+                "only {workload} itself could tell which configuration it uses: the procedure has no `shownBy`"
+            );
         }
         NotObserved::NothingToChange => "nothing existed before that could have changed",
         NotObserved::PausesMissed { steps } => {

@@ -1,0 +1,86 @@
+//! Evaluates a Kyverno policy for a pod with `kyverno apply`, on clusters where Kyverno does not run. This shows what the
+//! policy says, and not that a cluster enforces it.
+
+use gauntlet_cluster::host::programs;
+use gauntlet_core::Error;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::manifests::list;
+use k8s_openapi::api::core::v1::Pod;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+
+/// How a refusal begins.
+pub const DENIED: &str = "the Kyverno CLI denies the pod";
+
+const EVALUATED_WITHIN: Duration = Duration::from_secs(60);
+
+/// The CLI with a policy.
+pub struct Kyverno<'a> {
+    program: PathBuf,
+    policy: &'a Value,
+}
+
+impl<'a> Kyverno<'a> {
+    /// `None` if the policy is not Kyverno's, or the CLI is not installed.
+    pub fn of(policy: &'a Value) -> Option<Self> {
+        let is_its = policy["apiVersion"].as_str().is_some_and(|version| version.starts_with("kyverno.io/"));
+        Some(Self { program: programs::find("kyverno").filter(|_| is_its)?, policy })
+    }
+
+    /// Why Kyverno would refuse the pod; `None` if it would admit it.
+    ///
+    /// # Errors
+    /// The CLI does not run, or prints no report.
+    pub async fn refusal(&self, pod: &Pod) -> Result<Option<String>, Error> {
+        let folder = tempfile::tempdir().with_context(|| "cannot create a folder for kyverno")?;
+        for (name, content) in [("policy.yaml", self.policy), ("pod.yaml", &json!(pod))] {
+            let path = folder.path().join(name);
+            std::fs::write(&path, content.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        let mut command = tokio::process::Command::new(&self.program);
+        // A rule that only audits refuses nothing: `--audit-warn` reports it as a warning.
+        command.args(["apply", "policy.yaml", "--resource", "pod.yaml", "--audit-warn"]);
+        command.args(["--policy-report", "--output-format", "json"]);
+        command.current_dir(folder.path()).stdin(Stdio::null()).kill_on_drop(true);
+        let ended = tokio::time::timeout(EVALUATED_WITHIN, command.output()).await.map_err(|_| {
+            Error::harness(format!("kyverno did not exit within {}", HumanDuration(EVALUATED_WITHIN).in_words()))
+        })?;
+        let output = ended.with_context(|| format!("cannot run {}", self.program.display()))?;
+        let text = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
+        refusal_in(&text, output.status.success())
+    }
+}
+
+/// The refusal in the CLI's output. Where no rule matches the pod, it succeeds without a report.
+fn refusal_in(output: &str, has_succeeded: bool) -> Result<Option<String>, Error> {
+    let reports: Vec<Value> = output.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+    let failed = reports.iter().flat_map(|report| list(report, "results")).find(|result| result["result"] == "fail");
+    match failed {
+        Some(result) => Ok(Some(format!("{DENIED}: {}", result["message"].as_str().unwrap_or_default()))),
+        None if has_succeeded => Ok(None),
+        None => Err(Error::harness(format!("kyverno cannot evaluate the policy: {}", output.trim()))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_failed_rule_refuses_a_pod() {
+        let report = |result: &str| json!({"results": [{"result": result, "message": "not yours"}]}).to_string();
+        for (output, has_succeeded, expected) in [
+            (report("fail"), false, Some(Some(format!("{DENIED}: not yours")))),
+            (report("pass"), true, Some(None)),
+            (report("warn"), true, Some(None)),
+            (String::new(), true, Some(None)),
+            (report("error"), false, None),
+            ("Error: unknown flag".to_owned(), false, None),
+        ] {
+            assert_eq!(refusal_in(&output, has_succeeded).ok(), expected, "{output}");
+        }
+    }
+}
