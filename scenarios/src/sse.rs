@@ -1,5 +1,6 @@
 //! `sse.streams`: a stream of server-sent events is opened on every pod of a pipeline, over forwarded ports. The streams
-//! must stay open. Then each pod gets a job, whose event must reach the streams that the contract names.
+//! must stay open. Then each pod gets a job, whose event must reach the streams that the contract names. Last, a
+//! note says whether a client that reconnects, as after a restart, gets the events that it has missed.
 
 use futures::future::{join_all, try_join_all};
 use gauntlet_cluster::forward::{self, Port, Streamed};
@@ -13,7 +14,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, PropertyDifference};
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use http::request::Builder;
 use http::{HeaderMap, Request, Uri, header};
@@ -96,7 +97,7 @@ impl Streams<'_> {
             ctx.record(delivered.unknown(Finding::not_observed(reason)));
             return Ok(());
         }
-        let mut streams = try_join_all(ports.iter().map(|port| self.open(*port))).await?;
+        let mut streams = try_join_all(ports.iter().map(|port| self.open(*port, None))).await?;
         if let Some((port, _)) = ports.iter().zip(&streams).find(|(_, stream)| !is_event_stream(&stream.headers)) {
             let property = format!("`Content-Type: {CONTENT_TYPE}` in the response of {}", port.pod);
             ctx.record(all_present(&delivered, [(property, false)].into_iter()));
@@ -114,7 +115,36 @@ impl Streams<'_> {
         let jobs: Vec<(&str, String)> = ports.iter().map(|port| port.pod).zip(jobs).collect();
         let seen =
             join_all(ports.iter().zip(&mut streams).map(|(port, it)| arrivals(it, port.pod, &jobs, reach))).await;
-        ctx.record(all_present(&delivered, seen.into_iter().flatten()));
+        let result = all_present(&delivered, seen.into_iter().flatten());
+        let is_delivered = result.outcome == Outcome::Held;
+        ctx.record(result);
+        drop(streams);
+        match ports.first() {
+            Some(port) if is_delivered => self.note_replay(*port).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// Notes whether a job that is accepted while a client is disconnected is in its next stream. The event of a later
+    /// job shows when a replay would have arrived.
+    async fn note_replay(&self, port: Port<'_>) -> Result<(), Error> {
+        let mut first = self.open(port, None).await?;
+        let seen = self.submit(port).await?;
+        let Ok(text) = timeout(ANSWERS_WITHIN, read(&mut first, |text| announces(text, &seen))).await else {
+            return Ok(());
+        };
+        drop(first);
+        let missed = self.submit(port).await?;
+        let mut second = self.open(port, last_event_id(&text)).await?;
+        let later = self.submit(port).await?;
+        let text = timeout(ANSWERS_WITHIN, read(&mut second, |text| announces(text, &later))).await.unwrap_or_default();
+        if announces(&text, &later) {
+            let gets = if announces(&text, &missed) { "gets" } else { "does not get" };
+            let pod = port.pod;
+            self.ctx.note(format!(
+                "a client that reconnects to {pod}, as after a restart, {gets} the event that it missed"
+            ));
+        }
         Ok(())
     }
 
@@ -131,8 +161,10 @@ impl Streams<'_> {
         serving.map(|pod| (pod.namespace().unwrap_or_default(), pod.name_any())).collect()
     }
 
-    async fn open(&self, port: Port<'_>) -> Result<Streamed, Error> {
-        self.send(port, Request::get(&self.events.path).header(header::ACCEPT, CONTENT_TYPE)).await
+    /// Opens a stream. A client that reconnects sends the id of its `last` event.
+    async fn open(&self, port: Port<'_>, last: Option<&str>) -> Result<Streamed, Error> {
+        let request = Request::get(&self.events.path).header(header::ACCEPT, CONTENT_TYPE);
+        self.send(port, last.into_iter().fold(request, |request, id| request.header("last-event-id", id))).await
     }
 
     /// Submits a job to one pod, and returns its id.
@@ -215,6 +247,11 @@ fn announces(text: &str, id: &str) -> bool {
     text.lines().filter_map(|line| line.strip_prefix("data:")).any(has_id)
 }
 
+/// The last `id` field of a stream.
+fn last_event_id(text: &str) -> Option<&str> {
+    text.lines().rev().find_map(|line| line.strip_prefix("id:")).map(str::trim)
+}
+
 /// Holds if every property was seen.
 fn all_present(check: &Check, seen: impl Iterator<Item = (String, bool)>) -> CheckResult {
     let (mut properties, mut differences) = (Vec::new(), Vec::new());
@@ -231,7 +268,6 @@ fn all_present(check: &Check, seen: impl Iterator<Item = (String, bool)>) -> Che
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Outcome;
 
     #[test]
     fn a_stream_must_have_the_events_within_its_reach() {
