@@ -64,6 +64,8 @@ pub enum Disturbance {
     FailingRelease { releases: Vec<Release> },
     /// The migrations of a release were interrupted, and another run may complete them.
     InterruptedMigration { migration: DatabaseMigration },
+    /// A release has migrations that fail in every attempt.
+    FailingMigration { migration: DatabaseMigration },
     /// Fields of an object have wrong values.
     Mistake { changed: Changed },
     /// These workloads were upgraded to another release. There is nothing to heal.
@@ -95,6 +97,7 @@ impl Disturbance {
             Self::KillPods { .. } => "kill-pods",
             Self::FailingRelease { .. } => "failing-release",
             Self::InterruptedMigration { .. } => "interrupted-migration",
+            Self::FailingMigration { .. } => "failing-migration",
             Self::Mistake { .. } => "mistake",
             Self::Upgrade { .. } => "upgrade",
             Self::Commands { .. } => "commands",
@@ -130,6 +133,7 @@ impl Disturbance {
             Self::InterruptedMigration { migration } => {
                 D::InterruptedMigration { workload: migration.name().to_owned() }
             }
+            Self::FailingMigration { migration } => D::FailingMigration { workload: migration.name().to_owned() },
             Self::Mistake { changed: Changed { kind, namespace, name, .. } } => {
                 D::Mistake { object_kind: kind.as_str().to_owned(), namespace, name }
             }
@@ -170,7 +174,9 @@ impl Disturbance {
             Self::Commands { before, .. } => before.restore(cluster.access()).await,
             Self::LoadPods { scaled, .. } => scaled.restore(cluster).await,
             Self::Mistake { changed } => changed.correct(cluster.access()).await,
-            Self::InterruptedMigration { migration } => migration.remove(cluster.access()).await,
+            Self::InterruptedMigration { migration } | Self::FailingMigration { migration } => {
+                migration.remove(cluster.access()).await
+            }
             Self::FailingRelease { releases } => {
                 try_join_all(releases.iter().map(|release| release.restore(cluster.access()))).await.map(drop)
             }
@@ -234,7 +240,9 @@ impl fmt::Display for Disturbance {
             Self::FailingRelease { releases } => {
                 releases.iter().map(|release| release.deployment.as_str()).collect::<Vec<_>>().join(", ")
             }
-            Self::InterruptedMigration { migration } => migration.name().to_owned(),
+            Self::InterruptedMigration { migration } | Self::FailingMigration { migration } => {
+                migration.name().to_owned()
+            }
             Self::LoseControlPlaneData => String::new(),
         };
         if targets.is_empty() { f.write_str(self.kind()) } else { write!(f, "{} {targets}", self.kind()) }

@@ -34,6 +34,8 @@ pub struct NodeOutage {
     /// At least one.
     nodes: Vec<String>,
     outage: Outage,
+    /// The nodes have no pods that could be seen to go silent: their leases are the only proof.
+    is_drained: bool,
     before: Option<Before>,
 }
 
@@ -55,11 +57,16 @@ impl NodeOutage {
     pub const NEEDS: Capability = Capability::StopNode;
 
     pub fn new(nodes: Vec<String>, outage: Outage) -> Self {
-        Self { nodes, outage, before: None }
+        Self { nodes, outage, is_drained: false, before: None }
     }
 
     pub fn stop(node: impl Into<String>) -> Self {
         Self::new(vec![node.into()], Outage::Stop)
+    }
+
+    /// Stops a node that was drained.
+    pub fn stop_drained(node: impl Into<String>) -> Self {
+        Self { is_drained: true, ..Self::stop(node) }
     }
 
     pub fn freeze(node: impl Into<String>) -> Self {
@@ -97,7 +104,7 @@ impl NodeOutage {
     }
 
     async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {
-        let connections = connections(&before.paths)?;
+        let connections = if self.is_drained { None } else { Some(connections(&before.paths)?) };
         // A renewal that was in flight when the outage began does not count.
         let last = self.heartbeats(fault_context).await?;
         dialling::silent(fault_context, &before.paths).await?;
@@ -108,7 +115,11 @@ impl NodeOutage {
         if let Some(&(node, at)) = self.renewed(&last, &now).first() {
             return Err(Unproven::LeaseRenewed { node: node.to_owned(), at: at.to_owned() });
         }
-        Ok(Observed::NodesOut { nodes: self.nodes.clone(), us: micros(silence), connections })
+        let (nodes, us) = (self.nodes.clone(), micros(silence));
+        Ok(match connections {
+            Some(connections) => Observed::NodesOut { nodes, us, connections },
+            None => Observed::LeasesNotRenewed { nodes },
+        })
     }
 
     async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Observed, Unproven> {

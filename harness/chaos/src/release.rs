@@ -1,6 +1,6 @@
 //! Rolls out bad releases of Deployments: three that cannot start, and one that starts but must still be rolled back.
 //!
-//! [`Release::roll_back`] rolls back like `kubectl rollout undo`. Healing restores the changed fields directly,
+//! [`rollout_history::roll_back`] rolls back like `kubectl rollout undo`. Healing restores the changed fields directly,
 //! independent of the Deployment's revision history.
 
 use crate::disturbance::Disturbance;
@@ -12,7 +12,7 @@ use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::{Error, Finding, Observed, Proof};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
@@ -77,14 +77,6 @@ impl Release {
             command: container.command.clone(),
             defect,
         })
-    }
-
-    /// Rolls back like `kubectl rollout undo`. Returns a finding if a rollback is not possible.
-    ///
-    /// # Errors
-    /// An API request failed.
-    pub async fn roll_back(&self, access: &Access) -> Result<Option<Finding>, Error> {
-        rollout_history::roll_back(access, &self.namespace, &self.deployment).await
     }
 
     /// Restores the changed fields. Does nothing if the Deployment was rolled back or deleted.

@@ -9,3 +9,9 @@ pub const PAUSE_MS: &str = "MIGRATION_PAUSE_MS";
 
 /// Part of the line that the stand-in logs at that pause.
 pub const HALF_DONE: &str = "is half done";
+
+/// If this variable is set, the migration fails halfway through the middle step.
+pub const FAILS: &str = "MIGRATION_FAILS";
+
+/// The exit code of that failure. Every other failure has 1.
+pub const FAILED_HALFWAY: u8 = 65;

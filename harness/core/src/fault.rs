@@ -43,6 +43,8 @@ pub enum FaultDescription {
     FailingRelease { deployments: Vec<String>, defect: Defect },
     /// The database migration that a workload runs is killed halfway.
     InterruptedMigration { workload: String },
+    /// The database migration that a workload runs fails halfway in every attempt.
+    FailingMigration { workload: String },
     /// Fields of an object get wrong values.
     Mistake { object_kind: String, namespace: String, name: String },
     /// Workloads are upgraded to another release.

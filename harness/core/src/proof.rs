@@ -89,6 +89,10 @@ pub enum Observed {
     ImagesRestored,
     /// The pod that migrated a database was killed in the middle of a step.
     MigrationKilled { pod: String },
+    /// Nodes without pods have stopped renewing their leases.
+    LeasesNotRenewed { nodes: Vec<String> },
+    /// A database migration failed in the middle of a step this many times.
+    MigrationFailed { attempts: u32 },
     /// A step of a documented procedure failed, which a check of its own judges.
     StepFailed,
     /// Fields of an object were changed.

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use futures::future::try_join_all;
 use gauntlet_chaos::commands::Before;
 use gauntlet_chaos::fault::FaultContext;
+use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history::is_trimmed;
 use gauntlet_chaos::{Disturbance, Fault};
@@ -128,10 +129,41 @@ impl<'a> Commands<'a> {
     }
 
     async fn run_and_judge(&self, pass: Pass<'_>, check: Check) -> Result<bool, Error> {
+        if let Some(shown_by) = &pass.procedure.shown_by {
+            return self.run_and_compare(pass, shown_by, check).await;
+        }
         let (expect, snapshot) = (&pass.procedure.expect, self.ctx.view().snapshot());
         let templates = self.before_release(expect, &snapshot);
         let expected = Expected::new(self.ctx.deployment(), expect, pass.node, &templates, &snapshot);
         Ok(self.run_all(pass).await? && self.judge(pass, &expected, check).await)
+    }
+
+    /// Runs the commands, and checks that `shown_by` then prints another configuration than before. What it prints is
+    /// not reported, since a configuration may have secrets.
+    async fn run_and_compare(&self, pass: Pass<'_>, shown_by: &str, check: Check) -> Result<bool, Error> {
+        let (ctx, procedure) = (self.ctx, pass.procedure);
+        let arguments = procedure.arguments(shown_by, |value| pass.value(value)).map_err(Error::input)?;
+        let show = async || {
+            let ended = self.kubectl.run(&arguments, ctx.contract_folder(), procedure.within.0).await;
+            printed(ended.map_err(|error| error.message)?)
+        };
+        let before = match ctx.poll_until("the configuration to be shown", procedure.within.0, show).await {
+            Ok(before) => before,
+            Err(late) => {
+                ctx.record(check.unknown(late.finding(None)));
+                return self.run_all(pass).await;
+            }
+        };
+        if !self.run_all(pass).await? {
+            return Ok(false);
+        }
+        let changed = async || (show().await? != before).then_some(()).ok_or_else(|| "it is unchanged".to_owned());
+        let changed = ctx.poll_until("the configuration to be reloaded", procedure.within.0, changed).await;
+        ctx.record(match &changed {
+            Ok(()) => check.held(Finding::AsExpected),
+            Err(late) => check.broken(late.finding(Some(procedure.within.0))),
+        });
+        Ok(changed.is_ok())
     }
 
     /// The pod templates that a rollback must restore. Before a release, records the current ones.
@@ -176,6 +208,10 @@ impl<'a> Commands<'a> {
     async fn run_all(&self, pass: Pass<'_>) -> Result<bool, Error> {
         let procedure = pass.procedure;
         for command in &procedure.commands {
+            if procedure.is_node_restart(command) {
+                self.restart_node(pass, command).await?;
+                continue;
+            }
             let arguments = procedure.arguments(command, |value| pass.value(value)).map_err(Error::input)?;
             let (mut folder, mut unbuilt) = (None, None);
             if let Some(path) = applied_folder(&arguments) {
@@ -192,6 +228,21 @@ impl<'a> Commands<'a> {
             }
         }
         Ok(true)
+    }
+
+    /// Stops and starts the drained node, in place of a command that would have to run on it.
+    async fn restart_node(&self, pass: Pass<'_>, command: &str) -> Result<(), Error> {
+        let (ctx, node) = (self.ctx, pass.value(RunValue::Node));
+        if ctx.cluster().node_lifecycle().is_err() {
+            let check = self.check(pass, names::COMMAND_WORKS, command);
+            ctx.record(check.not_judged(Finding::not_observed(NotObserved::NodesStay)));
+            return Ok(());
+        }
+        ctx.note(format!("{node} is stopped and started in place of `{command}`"));
+        match ctx.with_preparation(NodeOutage::stop_drained(&node), async { Ok(()) }).await? {
+            Proof::Shown(_) => Ok(()),
+            Proof::Missing(_) => Err(Error::harness(format!("cannot restart {node}: it was not seen to stop"))),
+        }
     }
 
     async fn run(&self, procedure: &Procedure, arguments: &[String], folder: &Path) -> Result<Ended, Error> {
@@ -281,6 +332,16 @@ impl<'a> Commands<'a> {
     }
 }
 
+/// The output of a command that has succeeded and printed something.
+fn printed(ended: Ended) -> Result<String, String> {
+    match ended.exit_code {
+        Some(0) if ended.output_tail.is_empty() => Err("`shownBy` prints nothing".to_owned()),
+        Some(0) => Ok(ended.output_tail),
+        Some(code) => Err(format!("`shownBy` exits with {code}")),
+        None => Err("`shownBy` does not exit".to_owned()),
+    }
+}
+
 /// One pass through the commands of a procedure.
 #[derive(Clone, Copy)]
 struct Pass<'a> {
@@ -358,6 +419,20 @@ impl Fault for Commands<'_> {
         match fault_context.view.wait_for(what, SETTLES_WITHIN, progress, restored).await {
             Ok(()) => Proof::Shown(Observed::ImagesRestored),
             Err(late) => Proof::Missing(late.into()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn neither_an_error_nor_an_empty_output_counts_as_a_configuration() {
+        for (exit_code, output, expected) in
+            [(Some(0), "a: 1", true), (Some(0), "", false), (Some(1), "no such pod", false), (None, "a: 1", false)]
+        {
+            assert_eq!(printed(Ended { exit_code, output_tail: output.to_owned() }).is_ok(), expected, "{output}");
         }
     }
 }

@@ -39,9 +39,7 @@ impl Scenario for ReleaseMigration {
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
-        // Earlier runs may have used the same database.
-        let release = format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default());
-        let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release);
+        let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
         if faults.is_empty() {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DatabaseMigration });
             return Ok(());
@@ -71,6 +69,11 @@ impl Scenario for ReleaseMigration {
         checks::services_served(ctx, &histories, &situation, window, LIMIT);
         Writers::conclude(writers, Some(is_steady)).await
     }
+}
+
+/// A release that is new to the database, which earlier scenarios and runs may have used.
+pub(super) fn release_name(ctx: &ScenarioContext) -> String {
+    format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default())
 }
 
 /// Checks that a rerun completes the killed migration.

@@ -1,9 +1,12 @@
-//! `release.rollback`: bad releases are rolled out and rolled back in turn: three whose pods do not start, and one that
-//! starts. Quorums that the contract promises during rollouts must stay ready.
+//! `release.rollback`: bad releases are rolled out and rolled back in turn: three whose pods do not start, one that
+//! starts, and one whose database migration fails halfway. Quorums that the contract promises during rollouts must stay ready.
 
+use super::database_migration::release_name;
 use super::{SERVED, SERVED_WITHIN, keeping_quorums};
-use crate::workload::{Writers, checks, now_us, start_asking};
+use crate::workload::{Fleet, Writers, checks, now_us, start_asking};
+use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
+use gauntlet_chaos::rollout_history;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
@@ -11,7 +14,7 @@ use gauntlet_core::contract::workload::WorkloadKind;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
+use gauntlet_core::{Control, Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::apps::v1;
 use kube::ResourceExt;
@@ -75,7 +78,7 @@ async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deploym
     let Some((ctx, control, fleet)) = start_asking(ctx, &others).await? else { return Ok(()) };
     let (control, writers) = Writers::start(ctx, &others, control).await?;
     let from_us = now_us();
-    let mut is_steady = None;
+    let (mut is_steady, mut goes_on) = (None, true);
     for defect in Defect::ALL {
         let releases: Vec<Release> = released.iter().filter_map(|it| Release::of(it, defect)).collect();
         if defect == Defect::Image && is_refused(ctx, &releases).await? {
@@ -84,17 +87,19 @@ async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deploym
         let observe = async {
             // The release fails at once: with fewer answers, one failed request would be more than a percent.
             fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
-            roll_back(ctx, &releases).await
+            roll_back(ctx, releases.iter().map(|it| (it.namespace.as_str(), it.deployment.as_str())).collect()).await
         };
         let observed = ctx.with_fault(FailingRelease::new(defect, releases.clone()), &control, observe).await?;
-        if observed.is_none() {
+        if observed.is_some() {
+            is_steady = Some(check_restored(ctx).await);
+        }
+        goes_on = observed.is_some() && is_steady == Some(true);
+        if !goes_on {
             break;
         }
-        let check = ctx.check(names::STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
-        is_steady = Some(ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await);
-        if is_steady == Some(false) {
-            break;
-        }
+    }
+    if goes_on && release_failing_migrations(ctx, released, &control, &fleet).await? {
+        is_steady = Some(check_restored(ctx).await);
     }
     let window = TimeWindow { from_us, to_us: now_us() };
     let histories = fleet.finish_after_recovery(is_steady == Some(true)).await?;
@@ -102,6 +107,45 @@ async fn release_each_defect(ctx: &ScenarioContext, released: &[&Arc<v1::Deploym
         checks::services_served(ctx, &histories, &Situation::ReleaseFailed, window, LIMIT);
     }
     Writers::conclude(writers, is_steady).await
+}
+
+/// Rolls out migrations that fail halfway, and undoes them: a Deployment is rolled back, and a Job is deleted. Returns
+/// whether there were any, and they failed.
+async fn release_failing_migrations(
+    ctx: &ScenarioContext,
+    released: &[&Arc<v1::Deployment>],
+    control: &Control,
+    fleet: &Fleet<'_>,
+) -> Result<bool, Error> {
+    let is_released = |(namespace, name): (&str, &str)| {
+        released.iter().any(|it| it.name_any() == name && it.namespace().as_deref() == Some(namespace))
+    };
+    let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
+    faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_released));
+    if faults.is_empty() {
+        return Ok(false);
+    }
+    let migrations: Vec<DatabaseMigration> = faults.iter().map(|fault| fault.migration().clone()).collect();
+    let deployments = migrations.iter().filter_map(deployment_of).collect();
+    let observe = async {
+        fleet.await_service(2 * SERVED, SERVED_WITHIN).await?;
+        roll_back(ctx, deployments).await
+    };
+    Ok(ctx.with_faults(faults, control, observe).await?.is_some())
+}
+
+/// The namespace and name of the Deployment whose init container migrates.
+fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
+    match migration {
+        DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
+        DatabaseMigration::Job { .. } => None,
+    }
+}
+
+/// Checks that the system is back in its steady state after a rollback.
+async fn check_restored(ctx: &ScenarioContext) -> bool {
+    let check = ctx.check(names::STEADY_STATE, expectation::ROLLS_BACK.id).when(Situation::ReleaseFailed);
+    ctx.check_steady_state(&check, ctx.deployment().contract.steady_state.within.0).await
 }
 
 /// Whether admission refuses one of the releases, so that it cannot be rolled out. Notes the reason.
@@ -115,12 +159,12 @@ async fn is_refused(ctx: &ScenarioContext, releases: &[Release]) -> Result<bool,
     Ok(false)
 }
 
-/// Rolls the releases back as an operator would, and checks that each Deployment allows it.
-async fn roll_back(ctx: &ScenarioContext, releases: &[Release]) -> Result<(), Error> {
-    for release in releases {
+/// Rolls back the Deployments with these namespaces and names as an operator would, and checks that each allows it.
+async fn roll_back(ctx: &ScenarioContext, deployments: Vec<(&str, &str)>) -> Result<(), Error> {
+    for (namespace, name) in deployments {
         let check = ctx.check(names::ROLLBACK_POSSIBLE, expectation::ROLLS_BACK.id);
-        let check = check.about(Subject::workload(&release.deployment));
-        ctx.record(match release.roll_back(ctx.access()).await? {
+        let check = check.about(Subject::workload(name));
+        ctx.record(match rollout_history::roll_back(ctx.access(), namespace, name).await? {
             None => check.held(Finding::AsExpected),
             Some(why) => check.broken(why),
         });

@@ -142,6 +142,7 @@ promises:
   - id: settings.reload
     says: Deleting the cached configuration makes the services read it again
     reference: cordum.md, 12. Troubleshooting, Useful Commands
+    enforcedBy: cordum-api-gateway
     overlays: [production]
   - id: updates
     says: Rolling updates replace pods one after the other, and can be rolled back
@@ -1411,6 +1412,10 @@ procedures:
       - |-
         kubectl exec -n cordum cordum-redis-0 -c redis -- sh -c '. /etc/redis/conf/cli.sh
         cli -c -e DEL cfg:system:default'
+    # The document has no such command. The configuration must be cached again.
+    shownBy: |-
+      kubectl exec -n cordum cordum-redis-0 -c redis -- sh -c '. /etc/redis/conf/cli.sh
+      cli -c -e GET cfg:system:default'
     expect: {reloaded: cordum-api-gateway}
     within: 1m
     promise: settings.reload

@@ -18,7 +18,14 @@ pub struct Procedure {
     /// Placeholders in the commands, such as `<node>`, and the values that a run substitutes.
     #[serde(default)]
     pub values: BTreeMap<String, RunValue>,
+    /// One of `commands` that runs on the node and restarts its kubelet, such as an upgrade. It is not run: the node is
+    /// stopped and started in its place.
+    #[serde(default)]
+    pub restarts_node: Option<Located<String>>,
     pub expect: Effect,
+    /// For [`Effect::Reloaded`]: a command that prints the configuration in use. Its output must change.
+    #[serde(default)]
+    pub shown_by: Option<Located<String>>,
     /// The time limit for each command, and for the effect after the last one.
     #[serde(default = "five_minutes")]
     pub within: HumanDuration,
@@ -51,8 +58,7 @@ pub enum Effect {
     JobSucceeded(Ref),
     /// The node was drained and is schedulable again.
     Drained,
-    /// The workload uses its new configuration. Only its real program could confirm that, so only the commands are
-    /// judged.
+    /// The workload has read its configuration again. Without [`Procedure::shown_by`], only the commands are judged.
     Reloaded(Ref),
 }
 
@@ -75,6 +81,11 @@ impl Procedure {
     pub fn arguments(&self, command: &str, value: impl Fn(RunValue) -> String) -> Result<Vec<String>, &'static str> {
         let filled = self.values.iter().fold(command.to_owned(), |text, (part, of)| text.replace(part, &value(*of)));
         arguments(&filled)
+    }
+
+    /// Whether a restart of the node replaces this command.
+    pub fn is_node_restart(&self, command: &str) -> bool {
+        self.restarts_node.as_ref().is_some_and(|restart| restart.value == command)
     }
 
     /// Whether a placeholder uses this value.

@@ -53,6 +53,7 @@ pub fn fault(description: &FaultDescription) -> String {
             format!("roll out a release of {} {what}", deployments.join(", "))
         }
         D::InterruptedMigration { workload } => format!("kill the migration by {workload} when half done"),
+        D::FailingMigration { workload } => format!("roll out a migration by {workload} that fails when half done"),
         D::Mistake { object_kind, namespace, name } => {
             format!("give fields of {object_kind} {namespace}/{name} wrong values")
         }

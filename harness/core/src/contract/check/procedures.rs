@@ -15,7 +15,8 @@ fn commands(findings: &mut Findings<'_>, procedure: &Procedure) {
     if procedure.commands.is_empty() {
         findings.add(&procedure.says, "the procedure has no commands");
     }
-    for command in &procedure.commands {
+    let run = procedure.commands.iter().filter(|command| !procedure.is_node_restart(command));
+    for command in run.chain(&procedure.shown_by) {
         if let Err(why) = procedure.arguments(command, |_| "x".to_owned()) {
             let hint = "remove it, or declare its placeholders under `values`";
             findings.add_hinted(command, format!("this command cannot be run: {why}"), hint);
@@ -24,6 +25,18 @@ fn commands(findings: &mut Findings<'_>, procedure: &Procedure) {
     let is_idle = |part: &&String| part.is_empty() || !procedure.commands.iter().any(|it| it.contains(part.as_str()));
     for part in procedure.values.keys().filter(is_idle) {
         findings.add(&procedure.says, format!("`values` has `{part}`, which is in no command"));
+    }
+    match &procedure.restarts_node {
+        Some(restart) if !procedure.commands.iter().any(|command| command.value == restart.value) => {
+            findings.add(restart, "`restartsNode` is not one of `commands`");
+        }
+        Some(restart) if procedure.expect != Effect::Drained => {
+            findings.add(restart, "`restartsNode` is for procedures with `expect: drained`");
+        }
+        _ => {}
+    }
+    if let Some(command) = procedure.shown_by.as_ref().filter(|_| !matches!(procedure.expect, Effect::Reloaded(_))) {
+        findings.add(command, "`shownBy` is for procedures with `expect: {reloaded: …}`");
     }
 }
 
@@ -108,6 +121,26 @@ procedures:
             (
                 "{says: s, commands: [kubectl get pods], values: {v1: new-tag}, expect: {rolled-out: [web]}, promise: p}",
                 Some("in no command"),
+            ),
+            (
+                "{says: s, commands: [kubectl drain N, a | sh], restartsNode: a | sh, values: {N: node}, expect: drained, promise: p}",
+                None,
+            ),
+            (
+                "{says: s, commands: [kubectl drain N], restartsNode: reboot, values: {N: node}, expect: drained, promise: p}",
+                Some("not one of `commands`"),
+            ),
+            (
+                "{says: s, commands: [reboot], restartsNode: reboot, expect: {reloaded: web}, promise: p}",
+                Some("`expect: drained`"),
+            ),
+            (
+                "{says: s, commands: [kubectl get a], shownBy: cat a, expect: {reloaded: web}, promise: p}",
+                Some("only program"),
+            ),
+            (
+                "{says: s, commands: [kubectl get a], shownBy: kubectl get b, expect: {rolled-out: [web]}, promise: p}",
+                Some("`shownBy` is for"),
             ),
         ] {
             let problems =

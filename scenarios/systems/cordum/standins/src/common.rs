@@ -15,6 +15,7 @@ use gauntlet_agent::settings::{env, millis};
 use gauntlet_agent::{http_server, lifecycle};
 use tokio_util::sync::CancellationToken;
 
+use crate::config_cache;
 use crate::health::Health;
 use crate::metrics::Metrics;
 
@@ -178,7 +179,7 @@ impl Common {
 /// A read that shows that Redis is usable, not merely alive.
 async fn probe_redis(link: &mut Link) -> Result<()> {
     let config: Option<String> =
-        redis::cmd("GET").arg("cfg:system:default").query_async(link).await.context("redis does not answer")?;
+        redis::cmd("GET").arg(config_cache::KEY).query_async(link).await.context("redis does not answer")?;
     drop(config);
     Ok(())
 }

@@ -10,9 +10,9 @@ use gauntlet_agent::settings::{millis, required};
 
 use crate::common::Common;
 use crate::gateway_api::{self, Gateway};
-use crate::grpc;
 use crate::jobs::Jobs;
 use crate::safety::SafetyClient;
+use crate::{config_cache, grpc};
 
 /// Runs the gateway until TERM.
 ///
@@ -22,6 +22,8 @@ pub async fn run(common: &Common) -> Result<()> {
     // First, so that a missing Secret is reported immediately.
     let api_key = required("API_KEY")?;
     let (redis, settings) = common.redis().await?;
+    let refresh = millis("CONFIG_REFRESH_MS", 5000)?;
+    tokio::spawn(config_cache::keep_loaded(redis.clone(), refresh, common.shutdown.clone()));
     let js = common.jetstream("cordum-api-gateway").await?;
     let gateway = Gateway {
         api_key,

@@ -24,6 +24,7 @@
 //! | `POOLS_FILE`, `TIMEOUTS_FILE`, `SAFETY_FILE` | scheduler, safety kernel | (`/etc/cordum/pools.yaml`, `timeouts.yaml`, `safety.yaml`) a missing file means defaults, a malformed one exit code 1 |
 //! | `JOB_DURATION_MS` | scheduler | how long the work of a job takes (20) |
 //! | `ANSWER_DELAY_MS` | gateway | how much longer each answer of its API takes (0) |
+//! | `CONFIG_REFRESH_MS` | gateway | how often it looks whether its configuration is still cached in Redis (5000) |
 //! | `HEALTH_GRACE_MS` | all | how long a dependency may be down before the health check fails (60000) |
 //! | `STARTUP_DEADLINE_MS` | all | how long to try to reach dependencies before exiting with code 1 (60000) |
 //! | `STARTUP_DELAY_MS` | all | delay before startup (0) |
@@ -38,6 +39,7 @@
 
 mod common;
 mod config;
+mod config_cache;
 mod context;
 mod dashboard;
 mod gateway;

@@ -1,37 +1,34 @@
-//! Rolls out a release's database migrations and kills their pod in the middle of a step. Scenarios check that a later
-//! run completes them. Stand-ins run the migrations, since there is no way to know when a real program is half done.
+//! Rolls out a release's database migrations and breaks them in the middle of a step. Stand-ins run the migrations, since
+//! there is no way to know when a real program is half done.
+//!
+//! - `interrupted`: the first run is killed, and a later one may complete them
+//! - `failing`: every run fails
 
-use crate::disturbance::Disturbance;
-use crate::fault::{Fault, FaultContext};
-use crate::replace::{PodId, SHOWS_WITHIN};
-use async_trait::async_trait;
+mod failing;
+mod interrupted;
+
+pub use failing::FailingMigration;
+pub use interrupted::InterruptedMigration;
+
+use crate::fault::FaultContext;
 use gauntlet_cluster::access::{Access, RUN_LABEL, error_message};
-use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::migrates;
 use gauntlet_cluster::jobs;
-use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS, RELEASE};
-use gauntlet_core::{Error, Observed, Proof, Unproven};
+use gauntlet_core::database_migration::{FAILS, PAUSE_MS, RELEASE};
+use gauntlet_core::{Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, Patch, PatchParams, Preconditions};
+use kube::api::{Api, Patch, PatchParams};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Timeout for a migration to reach its midpoint: a pod has to start and connect to the database.
 const HALF_DONE_WITHIN: Duration = Duration::from_secs(120);
-
-/// The migration's pause at its midpoint: long enough to detect it and kill the pod.
-const PAUSE: Duration = Duration::from_secs(15);
-
-/// How long a node may take to kill a force-deleted pod.
-const DIES_WITHIN: Duration = Duration::from_secs(5);
 
 /// Timeout for the migration pods to be deleted; a Deployment replaces its pods one at a time.
 const GONE_WITHIN: Duration = Duration::from_secs(300);
@@ -114,12 +111,25 @@ impl DatabaseMigration {
         match self {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
             Self::InitContainer { namespace, deployment, container, .. } => {
-                let env = [RELEASE, PAUSE_MS].map(|name| json!({"name": name, "$patch": "delete"}));
+                let env = [RELEASE, PAUSE_MS, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
                 match change(access, namespace, deployment, container, &env).await {
                     Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
                     removed => removed.map_err(|error| refused("revert the migration of", self, &error)),
                 }
             }
+        }
+    }
+
+    /// Waits until none of the migration's pods is left.
+    async fn is_removed(&self, fault_context: &FaultContext) -> Proof {
+        let gone = |snapshot: &Snapshot| {
+            let left = snapshot.pods.iter().find(|pod| self.container(pod).is_some());
+            left.map_or(Ok(()), |pod| Err(format!("{} is still there", pod.name_any())))
+        };
+        let progress = fault_context.progress.as_ref();
+        match fault_context.view.wait_for("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
+            Ok(()) => Proof::Shown(Observed::ReleaseGone),
+            Err(late) => Proof::Missing(late.into()),
         }
     }
 }
@@ -150,58 +160,48 @@ fn refused(doing: &str, migration: &DatabaseMigration, error: &kube::Error) -> E
     Error::harness(format!("cannot {doing} {}/{}: {}", migration.namespace(), migration.name(), error_message(error)))
 }
 
-/// The migrations of a release, of which the first run is killed.
-pub struct InterruptedMigration {
-    /// The name of the migrating workload in the manifests.
+/// A release of one workload that migrates a database.
+struct Release {
+    /// The name of the workload in the manifests, which is the same in every run.
     workload: String,
     migration: DatabaseMigration,
+    /// The variables of the migrating container.
+    variables: [Value; 2],
     /// The Job to create, if a Job runs the migration.
     job: Option<Value>,
-    /// The pod that was killed, or why none was.
-    killed: Result<PodId, Unproven>,
 }
 
-impl InterruptedMigration {
-    /// One fault for each workload in `objects` that migrates a database. `release` must be new to the database, and is
-    /// used in object names.
-    pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
+impl Release {
+    /// One for each workload in `objects` that migrates a database, with `defect` as a further variable. `release` must
+    /// be new to the database, and is used in object names.
+    fn all(objects: &[Value], run: &str, release: &str, defect: &Value) -> Vec<Self> {
         let mut all = Vec::new();
         for object in objects {
             // They may share a database.
             let release = format!("{release}-{}", all.len() + 1);
-            all.extend(Self::of(object, run, &release));
+            all.extend(Self::of(object, run, release, defect));
         }
         all
     }
 
-    /// The name of the migrating workload in the manifests, which is the same in every run.
-    pub fn workload(&self) -> &str {
-        &self.workload
-    }
-
-    fn of(object: &Value, run: &str, release: &str) -> Option<Self> {
+    fn of(object: &Value, run: &str, release: String, defect: &Value) -> Option<Self> {
         let text = |value: &Value| value.as_str().map(str::to_owned);
-        let (namespace, name) = (text(&object["metadata"]["namespace"])?, text(&object["metadata"]["name"])?);
+        let (namespace, workload) = (text(&object["metadata"]["namespace"])?, text(&object["metadata"]["name"])?);
         let spec = &object["spec"]["template"]["spec"];
         let of = |list: &str| spec[list].as_array()?.iter().position(migrates);
-        let (release, workload) = (release.to_owned(), name.clone());
+        let variables = [json!({"name": RELEASE, "value": release}), defect.clone()];
         let (migration, job) = match object["kind"].as_str()? {
             "Job" => {
-                let place = of("containers")?;
-                let job = job_of_release(object, place, run, &release);
+                let job = job_of_release(object, of("containers")?, run, &release, &variables);
                 (DatabaseMigration::Job { namespace, job: text(&job["metadata"]["name"])?, release }, Some(job))
             }
             "Deployment" => {
                 let container = text(&spec["initContainers"][of("initContainers")?]["name"])?;
-                (DatabaseMigration::InitContainer { namespace, deployment: name, container, release }, None)
+                (DatabaseMigration::InitContainer { namespace, deployment: workload.clone(), container, release }, None)
             }
             _ => return None,
         };
-        Some(Self { workload, migration, job, killed: Err(Unproven::NotChecked) })
-    }
-
-    pub fn migration(&self) -> &DatabaseMigration {
-        &self.migration
+        Some(Self { workload, migration, variables, job })
     }
 
     async fn begin(&self, access: &Access) -> Result<(), Error> {
@@ -209,37 +209,17 @@ impl InterruptedMigration {
             DatabaseMigration::Job { namespace, .. } => {
                 jobs::create(access, namespace, self.job.clone().unwrap_or_default()).await
             }
-            DatabaseMigration::InitContainer { namespace, deployment, container, release } => {
-                let changed = change(access, namespace, deployment, container, &variables(release)).await;
+            DatabaseMigration::InitContainer { namespace, deployment, container, .. } => {
+                let changed = change(access, namespace, deployment, container, &self.variables).await;
                 changed.map_err(|error| refused("migrate the database by", &self.migration, &error))
             }
         }
     }
-
-    /// The pod that is in the middle of a step.
-    async fn half_done(&self, access: &Access, snapshot: &Snapshot) -> Result<PodId, String> {
-        let mut last_seen = "no pod has started the migration".to_owned();
-        for pod in snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()) {
-            let Some(container) = self.migration.container(pod) else { continue };
-            let (namespace, name) = (self.migration.namespace(), pod.name_any());
-            let place = ContainerRef { namespace, pod: &name, container: &container.name };
-            match exec::logs(access, place, false, Some(1)).await {
-                Ok(log) if log.contains(HALF_DONE) => return Ok(PodId::of(pod)),
-                Ok(log) => last_seen = format!("{name} last logged: {}", log.trim()),
-                Err(error) => last_seen = error,
-            }
-        }
-        Err(last_seen)
-    }
-}
-
-fn variables(release: &str) -> [Value; 2] {
-    [json!({"name": RELEASE, "value": release}), json!({"name": PAUSE_MS, "value": PAUSE.as_millis().to_string()})]
 }
 
 /// The release's Job: a renamed copy of the system's Job, with the release's variables set on the container at index
 /// `place`.
-fn job_of_release(object: &Value, place: usize, run: &str, release: &str) -> Value {
+fn job_of_release(object: &Value, place: usize, run: &str, release: &str, variables: &[Value]) -> Value {
     let mut job = object.clone();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let room = LONGEST_NAME.saturating_sub(release.len() + 1);
@@ -255,79 +235,8 @@ fn job_of_release(object: &Value, place: usize, run: &str, release: &str) -> Val
     }
     let container = &mut job["spec"]["template"]["spec"]["containers"][place];
     let own = container["env"].as_array().cloned().unwrap_or_default();
-    container["env"] = own.into_iter().chain(variables(release)).collect();
+    container["env"] = own.into_iter().chain(variables.iter().cloned()).collect();
     job
-}
-
-#[async_trait]
-impl Fault for InterruptedMigration {
-    fn disturbance(&self) -> Disturbance {
-        Disturbance::InterruptedMigration { migration: self.migration.clone() }
-    }
-
-    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        let access = fault_context.cluster.access();
-        self.begin(access).await?;
-        // Time of the last poll at which the migration was not yet half done, in milliseconds since `start`.
-        let (start, before_ms) = (Instant::now(), AtomicU64::new(0));
-        let this: &Self = self;
-        let look = async || {
-            let now = start.elapsed();
-            let found = this.half_done(access, &fault_context.view.snapshot()).await;
-            if found.is_err() {
-                before_ms.store(u64::try_from(now.as_millis()).unwrap_or(u64::MAX), Ordering::Relaxed);
-            }
-            found
-        };
-        let progress = fault_context.progress.as_ref();
-        let found = poll_until(progress, "a migration to be half done", HALF_DONE_WITHIN, look).await;
-        let pod = match found {
-            Ok(pod) => pod,
-            Err(late) => {
-                self.killed = Err(late.into());
-                return Ok(());
-            }
-        };
-        let api: Api<Pod> = Api::namespaced(access.client.clone(), &pod.namespace);
-        let preconditions = Preconditions { uid: Some(pod.uid.clone()), resource_version: None };
-        let parameters = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default().grace_period(0) };
-        let deleted = api.delete(&pod.name, &parameters).await;
-        deleted.map_err(|error| refused("kill the migration of", &self.migration, &error))?;
-        let half_done_for = start.elapsed().saturating_sub(Duration::from_millis(before_ms.into_inner()));
-        self.killed = match half_done_for + DIES_WITHIN < PAUSE {
-            true => Ok(pod),
-            false => Err(Unproven::KilledTooLate { pod: pod.name }),
-        };
-        Ok(())
-    }
-
-    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        let pod = match &self.killed {
-            Ok(pod) => pod,
-            Err(why) => return Proof::Missing(why.clone()),
-        };
-        let gone = |snapshot: &Snapshot| match snapshot.pods.iter().any(|other| PodId::of(other) == *pod) {
-            true => Err(format!("{} is still there", pod.name)),
-            false => Ok(()),
-        };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for("the killed pod to be gone", SHOWS_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(Observed::MigrationKilled { pod: pod.name.clone() }),
-            Err(late) => Proof::Missing(late.into()),
-        }
-    }
-
-    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        let gone = |snapshot: &Snapshot| {
-            let left = snapshot.pods.iter().find(|pod| self.migration.container(pod).is_some());
-            left.map_or(Ok(()), |pod| Err(format!("{} is still there", pod.name_any())))
-        };
-        let progress = fault_context.progress.as_ref();
-        match fault_context.view.wait_for("the migration pods to be deleted", GONE_WITHIN, progress, gone).await {
-            Ok(()) => Proof::Shown(Observed::ReleaseGone),
-            Err(late) => Proof::Missing(late.into()),
-        }
-    }
 }
 
 #[cfg(test)]
@@ -355,15 +264,19 @@ mod tests {
             object("Deployment", json!({"initContainers": [migrates], "containers": [serves]})),
             object("Deployment", json!({"containers": [serves]})),
         ];
-        let found = InterruptedMigration::all(&objects, "run", "r");
+        let defect = json!({"name": FAILS, "value": "yes"});
+        let found = Release::all(&objects, "run", "r", &defect);
         let (namespace, release) = ("shop".to_owned(), "r-1".to_owned());
         let job = DatabaseMigration::Job { namespace: namespace.clone(), job: "shop-r-1".to_owned(), release };
         let (deployment, container, release) = ("shop".to_owned(), "migrate".to_owned(), "r-2".to_owned());
         let init = DatabaseMigration::InitContainer { namespace, deployment, container, release };
-        assert_eq!(found.iter().map(InterruptedMigration::migration).collect::<Vec<_>>(), [&job, &init]);
+        assert_eq!(found.iter().map(|release| &release.migration).collect::<Vec<_>>(), [&job, &init]);
         let job = found[0].job.as_ref().unwrap();
         assert!(job["spec"].get("ttlSecondsAfterFinished").is_none());
-        assert_eq!(job["spec"]["template"]["spec"]["containers"][1]["env"], json!(variables("r-1")));
+        assert_eq!(
+            job["spec"]["template"]["spec"]["containers"][1]["env"],
+            json!([{"name": RELEASE, "value": "r-1"}, defect])
+        );
     }
 
     #[test]
