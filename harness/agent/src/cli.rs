@@ -110,7 +110,7 @@ pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
 
 async fn run(command: Command) -> Result<ExitCode> {
     match command {
-        Command::Listener(args) => listener::run(args).await.map(|()| ExitCode::SUCCESS),
+        Command::Listener(args) => listener::run(args).await,
         Command::Workload(args) => workload::run(args).await.map(|()| ExitCode::SUCCESS),
         Command::Control(args) => workload::send_command(args).await,
         Command::RedisClusterView { timeout_ms } => {

@@ -15,6 +15,8 @@ use http::header;
 use redis::AsyncCommands;
 use tokio::sync::broadcast::{Receiver, Sender};
 
+use crate::settings;
+
 pub const CONTENT_TYPE: &str = "text/event-stream";
 
 /// Interval between heartbeats, and between attempts to reach Redis.
@@ -41,11 +43,13 @@ impl Default for Events {
 }
 
 impl Events {
-    /// A broadcaster whose events pass through the Redis at `url`. Those announced while it is unreachable are lost.
+    /// A broadcaster whose events pass through the Redis whose URL is in `variable`, if that is set. Events announced
+    /// while Redis is unreachable are lost.
     ///
     /// # Errors
     /// The URL is invalid.
-    pub fn shared(url: &str) -> Result<Self> {
+    pub fn from_env(variable: &str) -> Result<Self> {
+        let Some(url) = settings::env(variable) else { return Ok(Self::default()) };
         // The URL may contain a password.
         let client = redis::Client::open(url).map_err(|_| anyhow!("the address for events is not a URL of Redis"))?;
         let events = Self { announced: Sender::new(BACKLOG), delivered: Sender::new(BACKLOG) };
@@ -78,6 +82,11 @@ impl Events {
         }
     }
 
+    /// Whether an event that is announced now gets to streams. False while a Redis is not connected.
+    pub fn is_delivering(&self) -> bool {
+        self.announced.same_channel(&self.delivered) || self.announced.receiver_count() > 0
+    }
+
     /// Sends an event with the id of a job.
     pub fn announce(&self, job: &str) {
         // Fails only if nothing listens.
@@ -107,6 +116,15 @@ impl Events {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn events_are_delivered_without_a_redis_and_through_one_that_is_subscribed() {
+        assert!(Events::default().is_delivering());
+        let shared = Events { announced: Sender::new(1), delivered: Sender::new(1) };
+        assert!(!shared.is_delivering());
+        let _relay = shared.announced.subscribe();
+        assert!(shared.is_delivering());
+    }
 
     #[tokio::test]
     async fn a_stream_gets_the_jobs_that_are_announced_after_it_was_opened() {

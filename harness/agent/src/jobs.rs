@@ -1,5 +1,5 @@
-//! A generic job queue for stand-ins, where one program accepts work and another executes it. Each job is a row in the
-//! system's own PostgreSQL.
+//! A job queue for stand-ins, where one program accepts work and another executes it. Each job is a row in the
+//! system's own PostgreSQL. The stand-in names the tables and the path, and sets the [`Pace`] of its workers.
 //!
 //! A job is accepted once its row is committed. A worker holds it for a visibility timeout, after which other workers
 //! may claim it, since the first may have died. Every completed run is counted, even if another worker has claimed the
@@ -11,9 +11,9 @@
 //!
 //! | environment of workers | meaning (default) |
 //! |---|---|
-//! | `JOB_DURATION_MS` | how long the work of a job takes (200) |
+//! | `JOB_DURATION_MS` | how long the work of a job takes (that of the [`Pace`]) |
 //! | `JOB_VISIBILITY_MS` | how long a claimed job is hidden from other workers (15000) |
-//! | `JOB_BATCH` | how many jobs are claimed at a time (32, the worker's concurrency) |
+//! | `JOB_BATCH` | how many jobs are claimed at a time (the concurrency of the [`Pace`]) |
 //! | `JOB_CONFIRM_FIRST` | set: jobs are acknowledged when claimed, and never redelivered |
 //! | `JOB_RESET_AT_START` | set: a starting worker claims jobs that other workers hold |
 //! | `JOB_RUN_TWICE` | set: each job is executed twice concurrently, and one completion is recorded |
@@ -45,27 +45,48 @@ use crate::settings::{env, millis};
 /// The format in which a system reports a job's runs. Also used by system-specific stand-ins.
 pub use gauntlet_core::history::JobRun;
 
-/// The advisory lock serializes concurrent creation, which `IF NOT EXISTS` does not handle.
-const CREATE_TABLES: &str = "SELECT pg_advisory_xact_lock(hashtext('gauntlet_jobs')); \
-    CREATE TABLE IF NOT EXISTS gauntlet_jobs (\
-    id text PRIMARY KEY, \
-    status text NOT NULL DEFAULT 'PENDING', \
-    accepted_at timestamptz NOT NULL DEFAULT now(), \
-    taken_until timestamptz NOT NULL DEFAULT '-infinity', \
-    runs int NOT NULL DEFAULT 0, \
-    ended int[] NOT NULL DEFAULT '{}'); \
-    CREATE TABLE IF NOT EXISTS gauntlet_runs (\
-    job text NOT NULL, \
-    id text NOT NULL, \
-    began_at timestamptz NOT NULL DEFAULT now(), \
-    ended_at timestamptz, \
-    PRIMARY KEY (job, id))";
+/// The names of a queue's tables. They are interpolated into SQL.
+#[derive(Clone, Copy)]
+pub struct Tables {
+    /// One row for each job.
+    pub jobs: &'static str,
+    /// One row for each run of a job.
+    pub runs: &'static str,
+}
 
-/// The runs of a job as its clients read them: [`gauntlet_core::history::JobRun`].
-const RUNS: &str = "SELECT json_agg(json_strip_nulls(json_build_object(\
-    'began_us', (extract(epoch FROM began_at) * 1000000)::bigint, \
-    'ended_us', (extract(epoch FROM ended_at) * 1000000)::bigint))) \
-    FROM gauntlet_runs WHERE job = gauntlet_jobs.id";
+impl Tables {
+    /// The advisory lock serializes concurrent creation, which `IF NOT EXISTS` does not handle.
+    fn create_sql(self) -> String {
+        let Self { jobs, runs } = self;
+        format!(
+            "SELECT pg_advisory_xact_lock(hashtext('{jobs}')); \
+             CREATE TABLE IF NOT EXISTS {jobs} (\
+             id text PRIMARY KEY, \
+             status text NOT NULL DEFAULT 'PENDING', \
+             accepted_at timestamptz NOT NULL DEFAULT now(), \
+             taken_until timestamptz NOT NULL DEFAULT '-infinity', \
+             runs int NOT NULL DEFAULT 0, \
+             ended int[] NOT NULL DEFAULT '{{}}'); \
+             CREATE TABLE IF NOT EXISTS {runs} (\
+             job text NOT NULL, \
+             id text NOT NULL, \
+             began_at timestamptz NOT NULL DEFAULT now(), \
+             ended_at timestamptz, \
+             PRIMARY KEY (job, id))"
+        )
+    }
+
+    /// A job's status, its number of completions, and its runs as clients read them: [`JobRun`].
+    fn show_sql(self, id: &str) -> String {
+        let Self { jobs, runs } = self;
+        format!(
+            "SELECT status, cardinality(ended), (SELECT json_agg(json_strip_nulls(json_build_object(\
+             'began_us', (extract(epoch FROM began_at) * 1000000)::bigint, \
+             'ended_us', (extract(epoch FROM ended_at) * 1000000)::bigint))) \
+             FROM {runs} WHERE job = {jobs}.id) FROM {jobs} WHERE id = '{id}'"
+        )
+    }
+}
 
 /// Timeout of a database query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -77,13 +98,11 @@ const HELD_UP_SECONDS: u32 = 10;
 /// Poll interval when there are no jobs, and retry interval for recording a run.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Number of jobs that a worker runs concurrently.
-const CONCURRENCY: usize = 32;
-
 /// The job queue's database, over one connection that is reopened after a failure.
 #[derive(Clone)]
 pub struct Jobs {
     server: Config,
+    tables: Tables,
     client: Arc<Mutex<Option<Arc<Client>>>>,
     has_created_tables: Arc<AtomicBool>,
 }
@@ -94,10 +113,16 @@ impl Jobs {
     ///
     /// # Errors
     /// A variable is not set, or the URL is invalid.
-    pub fn of(place: &str) -> Result<Self> {
+    pub fn of(place: &str, tables: Tables) -> Result<Self> {
         let mut server = postgres_link::of_system(place)?;
         server.connect_timeout(QUERY_TIMEOUT).application_name("gauntlet");
-        Ok(Self { server, client: Arc::default(), has_created_tables: Arc::default() })
+        Ok(Self { server, tables, client: Arc::default(), has_created_tables: Arc::default() })
+    }
+
+    /// How many jobs no worker has claimed yet. `None` if the database does not answer.
+    async fn pending(&self) -> Option<u64> {
+        let count = format!("SELECT count(*) FROM {} WHERE status = 'PENDING'", self.tables.jobs);
+        self.query(&count).await.ok()?.first()?.get(0)?.parse().ok()
     }
 
     /// Runs a statement and returns its rows, or no rows if the tables do not exist.
@@ -107,9 +132,9 @@ impl Jobs {
 
     /// Commits a job's row, unless it exists.
     async fn accept(&self, id: &str) -> Result<()> {
-        let insert = format!("INSERT INTO gauntlet_jobs (id) VALUES ('{id}') ON CONFLICT (id) DO NOTHING");
+        let insert = format!("INSERT INTO {} (id) VALUES ('{id}') ON CONFLICT (id) DO NOTHING", self.tables.jobs);
         if self.query_if_tables_exist(&insert).await?.is_none() {
-            self.query_if_tables_exist(&format!("{CREATE_TABLES}; {insert}"))
+            self.query_if_tables_exist(&format!("{}; {insert}", self.tables.create_sql()))
                 .await?
                 .context("the table of jobs does not exist")?;
         }
@@ -145,7 +170,7 @@ impl Jobs {
         }
         let client = Arc::new(postgres_link::connect(&self.server).await?);
         if !self.has_created_tables.load(Ordering::Relaxed) {
-            client.batch_execute(CREATE_TABLES).await?;
+            client.batch_execute(&self.tables.create_sql()).await?;
             self.has_created_tables.store(true, Ordering::Relaxed);
         }
         *kept = Some(client.clone());
@@ -153,11 +178,32 @@ impl Jobs {
     }
 }
 
-/// `POST /api/v1/jobs` submits a job, whose id is the `Idempotency-Key` or a new UUID. `GET /api/v1/jobs/{id}` returns
-/// its status. The id of each accepted job is announced to `events`.
-pub fn api(jobs: Jobs, events: Events) -> Router {
-    let routes = Router::new().route("/api/v1/jobs", post(submit)).route("/api/v1/jobs/{id}", get(show));
+/// `POST PATH` submits a job, whose id is that of [`id_of`]. `GET PATH/{id}` returns its status. The id of each
+/// accepted job is announced to `events`.
+pub fn api(path: &str, jobs: Jobs, events: Events) -> Router {
+    let routes = Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show));
     routes.layer(Extension(events)).with_state(jobs)
+}
+
+/// `GET /metrics` has the number of unclaimed jobs as a gauge, without a sample while the database does not answer.
+pub fn metrics(gauge: &'static str, jobs: Jobs) -> Router {
+    let text = async move |State(jobs): State<Jobs>| {
+        let sample = jobs.pending().await.map(|pending| format!("{gauge} {pending}\n"));
+        format!("# TYPE {gauge} gauge\n{}", sample.unwrap_or_default())
+    };
+    Router::new().route("/metrics", get(text)).with_state(jobs)
+}
+
+/// The id of a submitted job: its `Idempotency-Key`, or a new UUID.
+///
+/// # Errors
+/// The key is not [a word](is_word).
+pub fn id_of(headers: &HeaderMap) -> Result<String, &'static str> {
+    match headers.get("idempotency-key").map(|key| key.to_str()) {
+        Some(Ok(key)) if is_word(key) => Ok(key.to_owned()),
+        Some(_) => Err("Idempotency-Key must be letters, digits, '-' or '_'"),
+        None => Ok(uuid::Uuid::new_v4().to_string()),
+    }
 }
 
 async fn submit(
@@ -166,10 +212,9 @@ async fn submit(
     headers: HeaderMap,
     _: Bytes,
 ) -> Response {
-    let id = match headers.get("idempotency-key").map(|key| key.to_str()) {
-        Some(Ok(key)) if is_word(key) => key.to_owned(),
-        Some(_) => return refuse(StatusCode::BAD_REQUEST, "Idempotency-Key must be letters, digits, '-' or '_'"),
-        None => uuid::Uuid::new_v4().to_string(),
+    let id = match id_of(&headers) {
+        Ok(id) => id,
+        Err(why) => return refuse(StatusCode::BAD_REQUEST, why),
     };
     match jobs.accept(&id).await {
         Ok(()) => {
@@ -184,8 +229,7 @@ async fn show(State(jobs): State<Jobs>, Path(id): Path<String>) -> Response {
     if !is_word(&id) {
         return refuse(StatusCode::BAD_REQUEST, "no job has such an id");
     }
-    match jobs.query(&format!("SELECT status, cardinality(ended), ({RUNS}) FROM gauntlet_jobs WHERE id = '{id}'")).await
-    {
+    match jobs.query(&jobs.tables.show_sql(&id)).await {
         Ok(rows) => match rows.first() {
             Some(row) => {
                 let ends: u32 = row.get(1).and_then(|ends| ends.parse().ok()).unwrap_or(0);
@@ -202,13 +246,29 @@ fn refuse(status: StatusCode, error: &str) -> Response {
     (status, Json(json!({"error": error}))).into_response()
 }
 
-/// Whether an id is safe to interpolate into SQL.
-fn is_word(text: &str) -> bool {
+/// Whether an id is safe in SQL and as the name of a file.
+pub fn is_word(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
+}
+
+/// How fast a worker is.
+#[derive(Clone, Copy)]
+pub struct Pace {
+    /// How many jobs it runs at a time.
+    pub concurrency: usize,
+    /// How long a job takes, in milliseconds, unless `JOB_DURATION_MS` is set.
+    pub job_ms: u64,
+}
+
+impl Default for Pace {
+    fn default() -> Self {
+        Self { concurrency: 32, job_ms: 200 }
+    }
 }
 
 /// A job worker and its settings.
 pub struct Worker {
+    concurrency: usize,
     work: Duration,
     visibility: Duration,
     batch: usize,
@@ -228,10 +288,11 @@ struct Run {
 impl Worker {
     /// # Errors
     /// A setting is not a number.
-    pub fn from_env() -> Result<Self> {
-        let batch = env("JOB_BATCH").map_or(Ok(CONCURRENCY), |text| text.parse());
+    pub fn from_env(Pace { concurrency, job_ms }: Pace) -> Result<Self> {
+        let batch = env("JOB_BATCH").map_or(Ok(concurrency), |text| text.parse());
         Ok(Self {
-            work: millis("JOB_DURATION_MS", 200)?,
+            concurrency,
+            work: millis("JOB_DURATION_MS", job_ms)?,
             visibility: millis("JOB_VISIBILITY_MS", 15_000)?,
             batch: batch.context("JOB_BATCH is not a number")?,
             confirms_first: env("JOB_CONFIRM_FIRST").is_some(),
@@ -257,12 +318,12 @@ impl Worker {
             if taken.is_empty() {
                 tokio::select! { () = sleep(PAUSE) => {}, () = shutdown.cancelled() => {} }
             }
-            stream::iter(taken).for_each_concurrent(CONCURRENCY, |run| self.complete(&jobs, run)).await;
+            stream::iter(taken).for_each_concurrent(self.concurrency, |run| self.complete(&jobs, run)).await;
         }
     }
 
     async fn take(&self, jobs: &Jobs, starts: bool) -> Result<Vec<Run>> {
-        let rows = jobs.query(&self.claim_sql(starts)).await?;
+        let rows = jobs.query(&self.claim_sql(jobs.tables.jobs, starts)).await?;
         let run = |row: &SimpleQueryRow| {
             let [id, number, late] = [row.get(0)?, row.get(1)?, row.get(2)?];
             Some(Run { id: id.to_owned(), number: number.parse().ok()?, late: late.to_owned() })
@@ -271,18 +332,18 @@ impl Worker {
     }
 
     /// The statement that claims jobs and returns each with its run number.
-    fn claim_sql(&self, starts: bool) -> String {
+    fn claim_sql(&self, table: &str, starts: bool) -> String {
         let free = if starts && self.resets_at_start { "true" } else { "taken_until < now()" };
         let until = match self.confirms_first {
             true => "'infinity'".to_owned(),
             false => format!("now() + interval '{} seconds'", self.visibility.as_secs_f64()),
         };
         format!(
-            "WITH free AS (SELECT id FROM gauntlet_jobs WHERE status <> 'SUCCEEDED' AND {free} \
+            "WITH free AS (SELECT id FROM {table} WHERE status <> 'SUCCEEDED' AND {free} \
              ORDER BY accepted_at LIMIT {} FOR UPDATE SKIP LOCKED) \
-             UPDATE gauntlet_jobs SET status = 'RUNNING', runs = runs + 1, taken_until = {until} \
-             FROM free WHERE gauntlet_jobs.id = free.id \
-             RETURNING gauntlet_jobs.id, runs, now() + interval '{HELD_UP_SECONDS} seconds'",
+             UPDATE {table} SET status = 'RUNNING', runs = runs + 1, taken_until = {until} \
+             FROM free WHERE {table}.id = free.id \
+             RETURNING {table}.id, runs, now() + interval '{HELD_UP_SECONDS} seconds'",
             self.batch
         )
     }
@@ -293,22 +354,22 @@ impl Worker {
             true => join(self.work_on(jobs, &run), self.work_on(jobs, &run)).await.0,
             false => self.work_on(jobs, &run).await,
         };
-        let Run { id, number, late } = run;
+        let (Run { id, number, late }, Tables { jobs: table, runs }) = (run, jobs.tables);
         let end = format!(
-            "WITH ended AS (UPDATE gauntlet_jobs SET status = 'SUCCEEDED', ended = array_append(ended, {number}) \
+            "WITH ended AS (UPDATE {table} SET status = 'SUCCEEDED', ended = array_append(ended, {number}) \
              WHERE id = '{id}' AND NOT {number} = ANY (ended) AND (runs = {number} OR now() < '{late}') RETURNING id) \
-             UPDATE gauntlet_runs SET ended_at = now() FROM ended WHERE job = ended.id AND gauntlet_runs.id = '{work}'"
+             UPDATE {runs} SET ended_at = now() FROM ended WHERE job = ended.id AND {runs}.id = '{work}'"
         );
         record(jobs, &format!("the end of job {id}"), &end).await;
     }
 
     /// Records the start of the work, then does it. Returns the record's id.
     async fn work_on(&self, jobs: &Jobs, Run { id, number, late }: &Run) -> String {
-        let work = uuid::Uuid::new_v4().to_string();
+        let (work, Tables { jobs: table, runs }) = (uuid::Uuid::new_v4().to_string(), jobs.tables);
         // This row is only bookkeeping, so do not wait for the disk.
         let begin = format!(
             "SET LOCAL synchronous_commit = off; \
-             INSERT INTO gauntlet_runs (job, id) SELECT id, '{work}' FROM gauntlet_jobs \
+             INSERT INTO {runs} (job, id) SELECT id, '{work}' FROM {table} \
              WHERE id = '{id}' AND (runs = {number} OR now() < '{late}') ON CONFLICT DO NOTHING"
         );
         record(jobs, &format!("the beginning of job {id}"), &begin).await;
@@ -338,6 +399,7 @@ mod tests {
     #[test]
     fn a_job_that_another_worker_has_is_taken_after_the_visibility_time_out_only() {
         let worker = |confirms_first, resets_at_start| Worker {
+            concurrency: 1,
             work: Duration::ZERO,
             visibility: Duration::from_millis(1500),
             batch: 7,
@@ -351,7 +413,7 @@ mod tests {
             (worker(false, true), true, "true", "now() + interval '1.5 seconds'"),
             (worker(false, true), false, "taken_until < now()", "now() + interval '1.5 seconds'"),
         ] {
-            let statement = worker.claim_sql(starts);
+            let statement = worker.claim_sql("jobs", starts);
             assert!(statement.contains(&format!("'SUCCEEDED' AND {free} ORDER BY")), "{statement}");
             assert!(statement.contains(&format!("taken_until = {until} FROM")), "{statement}");
         }

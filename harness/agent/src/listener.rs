@@ -9,6 +9,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use axum::Router;
@@ -27,7 +28,7 @@ use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
 use crate::event_stream::Events;
-use crate::jobs::{self, Jobs, Worker};
+use crate::jobs::{self, Jobs, Pace, Tables, Worker};
 use crate::lifecycle::LastClient;
 use crate::tls_or_plain::TlsOrPlain;
 use crate::{http_server, lifecycle, migrations, settings, websocket};
@@ -40,6 +41,8 @@ pub const DELAY_HEADER: &str = "x-gauntlet-delay";
 
 /// Clusters take up to about a second to stop routing to a terminating pod.
 const DRAIN_MS: u64 = 2000;
+
+const TABLES: Tables = Tables { jobs: "gauntlet_jobs", runs: "gauntlet_runs" };
 
 #[derive(Args)]
 pub struct ListenerArgs {
@@ -69,23 +72,22 @@ pub struct ListenerArgs {
 ///
 /// # Errors
 /// A malformed setting, a port that is taken, or a migration that fails.
-pub async fn run(args: ListenerArgs) -> Result<()> {
+pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
     if let Some(variable) = &args.migrates {
         return migrations::run(variable).await;
     }
     if args.ends {
         println!("a stand-in for a program that runs to completion: nothing to do");
-        return Ok(());
+        return Ok(ExitCode::SUCCESS);
     }
     let shutdown = lifecycle::shutdown_on_signal()?;
     if let Some(variable) = &args.does_jobs {
-        tokio::spawn(Worker::from_env()?.run(Jobs::of(variable)?, shutdown.clone()));
+        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::of(variable, TABLES)?, shutdown.clone()));
     }
     let router = match (&args.accepts_jobs, &args.answers_with) {
         (Some(variable), _) => {
-            let broker = args.announces_jobs.as_deref().and_then(settings::env);
-            let events = broker.map_or_else(|| Ok(Events::default()), |url| Events::shared(&url))?;
-            router_with(events.clone()).merge(jobs::api(Jobs::of(variable)?, events))
+            let events = args.announces_jobs.as_deref().map_or_else(|| Ok(Events::default()), Events::from_env)?;
+            router_with(events.clone()).merge(jobs::api("/api/v1/jobs", Jobs::of(variable, TABLES)?, events))
         }
         (None, Some(file)) => {
             let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
@@ -94,7 +96,7 @@ pub async fn run(args: ListenerArgs) -> Result<()> {
         (None, None) => router(),
     };
     tracing::info!(ports = ?args.ports, "a stand-in that only answers");
-    serve_until(&shutdown, &args.ports, router).await
+    serve_until(&shutdown, &args.ports, router).await.map(|()| ExitCode::SUCCESS)
 }
 
 /// Serves a stand-in's routes on the ports until `shutdown`, and then until clients have left. Also used by
@@ -124,7 +126,8 @@ pub fn router() -> Router {
     router_with(Events::default())
 }
 
-fn router_with(events: Events) -> Router {
+/// The same, with event streams that get what is announced to `events`.
+pub fn router_with(events: Events) -> Router {
     let answer = move |request: Request| async move {
         if let Some(headers) = echo(request.headers()) {
             return Ok((headers, ANSWER).into_response());

@@ -6,13 +6,15 @@
 //! |---|---|
 //! | `MIGRATION_RELEASE` | the release whose steps are applied (`first`) |
 //! | `MIGRATION_PAUSE_MS` | how long to pause halfway through the middle step (0) |
+//! | `MIGRATION_FAILS` | set: the middle step fails halfway, with exit code 65 |
 //! | `MIGRATION_WITHOUT_TRANSACTION` | set: an interrupted run leaves a step half applied |
 //! | `MIGRATION_FROM_ZERO` | set: a run after an interrupted one deletes everything and starts over |
 
+use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::database_migration::{HALF_DONE, PAUSE_MS, RELEASE};
+use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, HALF_DONE, PAUSE_MS, RELEASE};
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
 
@@ -47,6 +49,7 @@ const CREATE_TABLE: &str = "CREATE TABLE IF NOT EXISTS gauntlet_migrations (\
 struct Migrations {
     release: String,
     pause: Duration,
+    fails: bool,
     without_transaction: bool,
     from_zero: bool,
 }
@@ -55,12 +58,28 @@ struct Migrations {
 ///
 /// # Errors
 /// A malformed setting, a database that does not answer, or a step that fails or is not complete.
-pub async fn run(place: &str) -> Result<()> {
+pub async fn run(place: &str) -> Result<ExitCode> {
     let mut server = postgres_link::of_system(place)?;
     server.connect_timeout(Duration::from_secs(3)).application_name("gauntlet-migrations");
     let migrations = Migrations::from_env()?;
     let client = connect(&server).await?;
-    migrations.run(&client).await
+    match migrations.run(&client).await {
+        Err(error) if error.is::<FailedHalfway>() => {
+            eprintln!("{error:#}");
+            Ok(ExitCode::from(FAILED_HALFWAY))
+        }
+        ended => ended.map(|()| ExitCode::SUCCESS),
+    }
+}
+
+/// The failure that [`FAILS`] asks for.
+#[derive(Debug)]
+struct FailedHalfway;
+
+impl std::fmt::Display for FailedHalfway {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "{FAILS} is set")
+    }
 }
 
 /// Retries until the database accepts the connection.
@@ -87,6 +106,7 @@ impl Migrations {
         Ok(Self {
             release,
             pause: millis(PAUSE_MS, 0)?,
+            fails: env(FAILS).is_some(),
             without_transaction: env("MIGRATION_WITHOUT_TRANSACTION").is_some(),
             from_zero: env("MIGRATION_FROM_ZERO").is_some(),
         })
@@ -134,6 +154,7 @@ impl Migrations {
         if step == MIDDLE {
             println!("step {step} of release {release} {HALF_DONE}");
             sleep(self.pause).await;
+            ensure!(!self.fails, FailedHalfway);
         }
         execute(client, &format!("INSERT INTO {table} SELECT generate_series(1, {ROWS})")).await?;
         let ended =

@@ -56,11 +56,20 @@ fn allow_low_ports(spec: &mut Value) {
 /// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
 pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     each_container(&mut objects, |container, context| {
-        if let Some(Image { runs: ImageSource::Listener(ports), jobs, .. }) = image(container, images) {
+        if let Some((ports, jobs)) = image(container, images).and_then(|image| as_listener(image, context.ends)) {
             listen(container, ports, jobs, context);
         }
     });
     objects
+}
+
+/// The ports and roles of the listener that replaces an image, if one does. `ends`: the container runs to completion.
+fn as_listener(image: &Image, ends: bool) -> Option<(&[u16], &[JobPart])> {
+    match &image.runs {
+        ImageSource::Listener(ports) => Some((ports, &image.jobs)),
+        ImageSource::Standin(_) if ends && image.jobs.iter().any(JobPart::ends) => Some((&[], &image.jobs)),
+        _ => None,
+    }
 }
 
 /// A container's context within its pod.
@@ -222,13 +231,13 @@ fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
 
 fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: ContainerContext<'_>) {
     let image = image(container, images);
+    if let Some((ports, jobs)) = image.and_then(|image| as_listener(image, context.ends)) {
+        run_agent(container, agent_image);
+        return listen(container, ports, jobs, context);
+    }
     match image.map(|image| &image.runs) {
-        None | Some(ImageSource::Program | ImageSource::Nearest(_)) => {}
+        None | Some(ImageSource::Program | ImageSource::Nearest(_) | ImageSource::Listener(_)) => {}
         Some(ImageSource::Image(real)) => container["image"] = real.as_str().into(),
-        Some(ImageSource::Listener(ports)) => {
-            run_agent(container, agent_image);
-            listen(container, ports, image.map_or(&[][..], |image| image.jobs.as_slice()), context);
-        }
         Some(ImageSource::Standin(standin)) => {
             run_agent(container, agent_image);
             container["command"] = json!([PROGRAM, "standin", standin]);
@@ -280,6 +289,22 @@ mod tests {
         assert_eq!(container["command"], json!(["/gauntlet", "standin", "gateway"]));
         assert!(container.get("args").is_none());
         assert_eq!(container["imagePullPolicy"], "IfNotPresent");
+    }
+
+    #[test]
+    fn a_listener_migrates_for_a_stand_in_in_containers_that_run_to_completion() {
+        let images = "[{name: api, runs: {standin: api}, jobs: {migrate: URL}}]";
+        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let container = json!([{"name": "api", "image": "api:1"}]);
+        let pod = json!({"kind": "Pod", "spec": {"initContainers": container, "containers": container}});
+        let pulled = replaced(vec![pod.clone()], &images, "agent:1").remove(0);
+        assert_eq!(pulled["spec"]["containers"][0]["command"], json!([PROGRAM, "standin", "api"]));
+        for pod in [pulled, listening(vec![pod], &images).remove(0)] {
+            assert!(
+                migrates(&pod["spec"]["initContainers"][0]) && !is_listener(&pod["spec"]["containers"][0]),
+                "{pod}"
+            );
+        }
     }
 
     #[test]

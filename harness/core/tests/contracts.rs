@@ -171,7 +171,8 @@ fn events_and_volumes_that_cannot_be_tested_are_refused() {
     let volundr = include_str!("../../../scenarios/systems/volundr/system.yaml");
     for (from, to, expected) in [
         ("port: 8000, path: /api", "port: 8000, path: api", "the path of `events` does not begin with a slash"),
-        ("accept: &database", "migrate: &database", "`announce` is for images that `accept` jobs"),
+        ("{migrate: DATABASE_URL}", "{announce: EVENTS_URL}", "`announce` is for images that `accept` jobs"),
+        ("{standin: volundr-skuld}", "{standin: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
         ("shared: true", "shared: true, boundToNode: true", "both `shared` by nodes and `boundToNode`"),
     ] {
         let problems = Contract::parse("system.yaml", &volundr.replacen(from, to, 1)).unwrap_err().to_string();

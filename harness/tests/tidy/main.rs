@@ -44,10 +44,22 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
         ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
         ("scenarios", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos", "gauntlet-engine"]),
-        ("scenarios/standins", &["gauntlet-agent", "cordum-standins", "kosmos-standins", "nexus-standins"]),
+        (
+            "scenarios/standins",
+            &[
+                "gauntlet-agent",
+                "cordum-standins",
+                "gorax-standins",
+                "kosmos-standins",
+                "nexus-standins",
+                "volundr-standins",
+            ],
+        ),
         ("scenarios/systems/cordum/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/gorax/standins", &["gauntlet-agent"]),
         ("scenarios/systems/kosmos/standins", &["gauntlet-agent"]),
         ("scenarios/systems/nexus/standins", &["gauntlet-agent"]),
+        ("scenarios/systems/volundr/standins", &["gauntlet-agent"]),
     ]);
     for (folder, allowed) in allowed {
         let manifest = manifest(folder);

@@ -219,7 +219,14 @@ mod tests {
                 ][..],
             ),
             ("gorax", &[("postgres", 0.0, "kubernetes.keeps-data"), ("workflows", 0.0, "workflows")]),
-            ("volundr", &[("postgres", 0.0, "database.external"), ("sessions", 0.0, "kubernetes.replaces-pods")]),
+            (
+                "volundr",
+                &[
+                    ("postgres", 0.0, "database.external"),
+                    ("sessions", 0.0, "kubernetes.replaces-pods"),
+                    ("messages", 0.0, "kubernetes.replaces-pods"),
+                ],
+            ),
             ("ledger", &[("postgres", 0.0, "failover")]),
             ("nexus", &[]),
         ] {

@@ -12,9 +12,19 @@ pub fn dispatch() -> Option<ExitCode> {
         return Some(gauntlet_agent::dispatch(arguments));
     }
     let arguments = cordum_standins::standin_arguments()?;
-    Some(match &arguments[..] {
-        [service] if service == kosmos_standins::ROLLOUTS_CONTROLLER => kosmos_standins::run_rollouts_controller(),
-        [service] if service == nexus_standins::RUNTIME => nexus_standins::run_runtime(),
+    let name = match &arguments[..] {
+        [name] => name.to_str(),
+        _ => None,
+    };
+    Some(match name {
+        Some(gorax_standins::API) => gorax_standins::run_api(),
+        Some(gorax_standins::WORKER) => gorax_standins::run_worker(),
+        Some(kosmos_standins::AGENT) => kosmos_standins::run_agent(),
+        Some(kosmos_standins::ROLLOUTS_CONTROLLER) => kosmos_standins::run_rollouts_controller(),
+        Some(kosmos_standins::ZEUS) => kosmos_standins::run_zeus(),
+        Some(nexus_standins::RUNTIME) => nexus_standins::run_runtime(),
+        Some(volundr_standins::API) => volundr_standins::run_api(),
+        Some(volundr_standins::SKULD) => volundr_standins::run_skuld(),
         _ => cordum_standins::dispatch(arguments),
     })
 }

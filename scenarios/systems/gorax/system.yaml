@@ -201,15 +201,13 @@ prerequisites:
         encryption-key: {random-hex: 16}
       overlays: [production, printed]
 
-# The images are not public, so stand-ins that answer on their ports run in their place. They keep jobs in the guide's database, and
-# migrate it, by the URL that the pods have.
+# The images are not public, so the programs in standins/ run in their place. The Job runs Gauntlet's own migration steps.
 images:
   - name: gorax/api
-    runs: {listener: [8080]}
-    jobs: {accept: DATABASE_URL, migrate: DATABASE_URL}
+    runs: {standin: gorax-api}
+    jobs: {migrate: DATABASE_URL}
   - name: gorax/worker
-    runs: {listener: [8081]}
-    jobs: {do: DATABASE_URL}
+    runs: {standin: gorax-worker}
 
 security:
   - name: restricted
@@ -446,13 +444,13 @@ connections:
     promise: scaling.staging
     overlays: [staging]
 
-# The guide has no paths of the API: these are the stand-in's.
+# The guide has no paths of the API: these are the stand-in's. In staging, workflows are started by webhooks.
 pipelines:
   - name: workflows
     workload: dev-gorax-api
     workers: [dev-gorax-worker]
-    submitUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/jobs
-    statusUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/jobs/{id}
+    submitUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/executions
+    statusUrl: http://dev-gorax-api.gorax-dev.svc/api/v1/executions/{id}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -461,8 +459,8 @@ pipelines:
   - name: workflows
     workload: staging-gorax-api
     workers: [staging-gorax-worker]
-    submitUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/jobs
-    statusUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/jobs/{id}
+    submitUrl: http://staging-gorax-api.gorax-staging.svc/webhooks
+    statusUrl: http://staging-gorax-api.gorax-staging.svc/api/v1/executions/{id}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -471,8 +469,8 @@ pipelines:
   - name: workflows
     workload: prod-gorax-api
     workers: [prod-gorax-worker]
-    submitUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/jobs
-    statusUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/jobs/{id}
+    submitUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/executions
+    statusUrl: http://prod-gorax-api.gorax-prod.svc/api/v1/executions/{id}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s

@@ -34,7 +34,7 @@ promises:
     says: Agents, databases, observability and Traefik run in a namespace each
     reference: kosmos.md, Cluster Topology, Production Cluster Architecture
   - id: zeus
-    says: Zeus runs three times, answers on 8000 and has its resources and probes
+    says: Zeus is deployed with three replicas, answers on 8000 and has its resources and probes
     reference: kosmos.md, Deployment Strategies, Rolling Update
     overlays: [production, printed, staging]
   - id: health
@@ -154,20 +154,18 @@ prerequisites:
       # In canary only the Rollout uses it, which is not seen as something that runs pods: that overlay brings its own.
       overlays: [production, printed, staging]
 
-# Images of the system are not public, and the embedded cluster pulls none of the others: stand-ins answer on their ports, where it has
-# neither the program itself, as those of PostgreSQL, NATS and Prometheus, nor one that speaks the same protocol.
+# Images of the system are not public: the programs in standins/ run in their place. The embedded cluster pulls none of the others, so
+# stand-ins answer on their ports where it has neither the program itself, as those of PostgreSQL, NATS and Prometheus, nor one
+# that speaks the same protocol.
 images:
   - name: nuvanta/kosmos-zeus
-    runs: {listener: [8000]}
-    # The document names neither user nor database (finding 26).
-    jobs: {accept: &database "postgresql://postgres:{POSTGRES_PASSWORD}@{POSTGRES_HOST}/postgres"}
+    runs: {standin: kosmos-zeus}
   - name: nuvanta/kosmos-athena
-    runs: {listener: [8000]}
+    runs: {standin: kosmos-agent}
   - name: nuvanta/kosmos-hermes
-    runs: {listener: [8000]}
-    jobs: {do: *database}
+    runs: {standin: kosmos-agent}
   - name: nuvanta/kosmos-chronos
-    runs: {listener: [8000]}
+    runs: {standin: kosmos-agent}
   - name: argoproj/argo-rollouts
     runs: {standin: rollouts-controller}
   - name: dragonflydb/dragonfly
@@ -472,13 +470,13 @@ stores:
     endpoints: ["dragonfly.kosmos-db.svc:6379"]
     cli: [redis-cli]
 
-# The document does not say how work gets from Zeus to the other agents. Here it is a table of PostgreSQL, and Hermes stands for them.
+# The document does not say how work gets from Zeus to the other agents. Here it is a table of PostgreSQL.
 pipelines:
   - name: tasks
     workload: zeus-orchestrator
-    workers: [hermes]
-    submitUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/jobs
-    statusUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/jobs/{id}
+    workers: [athena-knowledge, hermes, chronos]
+    submitUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks
+    statusUrl: http://zeus-orchestrator.kosmos-core.svc:8000/api/v1/tasks/{id}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
@@ -490,14 +488,16 @@ endpoints:
     rollouts: {errorsAtMost: 0%, promise: rolling.update}
     overlays: [production, printed, staging]
 
-# Step 3, which installs K3s, is left out: it needs a shell on the node.
+# Step 3 pipes the installation script of K3s into this shell on the node. That restarts K3s, so the node is restarted in its place.
 procedures:
   - says: Upgrade Procedure
     commands:
       - kubectl cordon node-1
       - kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data
+      - &upgrade-k3s INSTALL_K3S_VERSION=v1.29.0+k3s1 sh -
       - kubectl get nodes
       - kubectl uncordon node-1
+    restartsNode: *upgrade-k3s
     values: {node-1: each-node}
     expect: drained
     within: 2m

@@ -192,19 +192,15 @@ prerequisites:
         github-token: {random-hex: 20}
       overlays: [production, alternatives]
 
-# The system's own images are not public: stand-ins answer on their ports. Of the others only Envoy has to do its work.
+# The system's own images are not public: the programs in standins/ run in their place. Of the others only Envoy has to do its work.
 images:
   - name: volundr-api
-    runs: {listener: [8080]}
-    jobs:
-      accept: &database "postgresql://{DATABASE_USERNAME}:{DATABASE_PASSWORD}@{DATABASE_HOST}:{DATABASE_PORT}/{DATABASE_NAME}"
-      announce: EVENTS_URL
-      do: *database
+    runs: {standin: volundr-api}
   - name: volundr-migrations
     runs: {listener: []}
     jobs: {migrate: DATABASE_URL}
   - name: volundr-skuld
-    runs: {listener: [8081]}
+    runs: {standin: volundr-skuld}
   - name: envoyproxy/envoy
     program: envoy
     runs: {listener: [8000]}
@@ -389,8 +385,8 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8000/api/v1/jobs
-    statusUrl: http://volundr.volundr.svc:8000/api/v1/jobs/{id}
+    submitUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions
+    statusUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}
     token: user
     finalStates: [succeeded]
     doneState: succeeded
@@ -400,8 +396,8 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8000/api/v1/jobs
-    statusUrl: http://volundr.volundr.svc:8000/api/v1/jobs/{id}
+    submitUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions
+    statusUrl: http://volundr.volundr.svc:8000/api/v1/volundr/sessions/{id}
     token: user
     finalStates: [succeeded]
     doneState: succeeded
@@ -411,12 +407,20 @@ pipelines:
   - name: sessions
     workload: volundr
     workers: [volundr]
-    submitUrl: http://volundr.volundr.svc:8080/api/v1/jobs
-    statusUrl: http://volundr.volundr.svc:8080/api/v1/jobs/{id}
+    submitUrl: http://volundr.volundr.svc:8080/api/v1/volundr/sessions
+    statusUrl: http://volundr.volundr.svc:8080/api/v1/volundr/sessions/{id}
     finalStates: [succeeded]
     doneState: succeeded
     doneWithin: 30s
     overlays: [required, development]
+  # What a session stores is on its claim, and so outlives its broker.
+  - name: messages
+    workload: session-a
+    submitUrl: http://session-a.volundr.svc:8081/messages
+    statusUrl: http://session-a.volundr.svc:8081/messages/{id}
+    finalStates: [stored]
+    doneState: stored
+    doneWithin: 30s
 
 # The only user in the manifests is Ada.
 volumes:

@@ -170,7 +170,8 @@ pub struct Image {
     /// Clusters that pull images have the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
-    /// The roles that a listener has besides answering requests, each at most once.
+    /// The roles that a listener has besides answering requests, each at most once. Another stand-in may have
+    /// [`JobPart::Migrate`]: a listener then runs in its place in Jobs and init containers.
     #[serde(default, deserialize_with = "parts")]
     pub jobs: Vec<JobPart>,
 }

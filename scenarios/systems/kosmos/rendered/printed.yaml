@@ -776,6 +776,26 @@
       "spec": {
         "containers": [
           {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
             "image": "nuvanta/kosmos-athena:v2.0.0",
             "livenessProbe": {
               "httpGet": {
@@ -838,6 +858,26 @@
       "spec": {
         "containers": [
           {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
             "image": "nuvanta/kosmos-chronos:v2.0.0",
             "livenessProbe": {
               "httpGet": {

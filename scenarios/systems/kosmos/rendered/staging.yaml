@@ -572,6 +572,26 @@
       "spec": {
         "containers": [
           {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
             "image": "nuvanta/kosmos-athena:v2.0.0",
             "livenessProbe": {
               "httpGet": {
@@ -634,6 +654,26 @@
       "spec": {
         "containers": [
           {
+            "env": [
+              {
+                "name": "POSTGRES_HOST",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "host",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              },
+              {
+                "name": "POSTGRES_PASSWORD",
+                "valueFrom": {
+                  "secretKeyRef": {
+                    "key": "password",
+                    "name": "kosmos-db-credentials"
+                  }
+                }
+              }
+            ],
             "image": "nuvanta/kosmos-chronos:v2.0.0",
             "livenessProbe": {
               "httpGet": {

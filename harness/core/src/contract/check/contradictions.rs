@@ -286,8 +286,13 @@ fn autoscalers(findings: &mut Findings<'_>) {
 
 fn images(findings: &mut Findings<'_>) {
     for image in &findings.contract.images {
-        if !image.jobs.is_empty() && !matches!(image.runs, ImageSource::Listener(_)) {
-            findings.add(&image.name, "`jobs` is for images that run a listener");
+        let fits = |part: &JobPart| match image.runs {
+            ImageSource::Listener(_) => true,
+            ImageSource::Standin(_) => part.ends(),
+            _ => false,
+        };
+        if !image.jobs.iter().all(fits) {
+            findings.add(&image.name, "`jobs` is for images that run a listener; another stand-in may only `migrate`");
         }
         let has = |is_it: fn(&JobPart) -> bool| image.jobs.iter().any(is_it);
         if has(|part| matches!(part, JobPart::Announce(_))) && !has(|part| matches!(part, JobPart::Accept(_))) {

@@ -81,6 +81,13 @@ spec:
           image: nuvanta/kosmos-athena:v2.0.0
           ports:
             - containerPort: 8000
+          env:
+            - name: POSTGRES_HOST
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: host}
+            - name: POSTGRES_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: password}
           startupProbe:
             httpGet: {path: /health, port: 8000}
             failureThreshold: 30
@@ -180,6 +187,13 @@ spec:
           image: nuvanta/kosmos-chronos:v2.0.0
           ports:
             - containerPort: 8000
+          env:
+            - name: POSTGRES_HOST
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: host}
+            - name: POSTGRES_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: kosmos-db-credentials, key: password}
           livenessProbe:
             httpGet: {path: /health, port: 8000}
             initialDelaySeconds: 30
