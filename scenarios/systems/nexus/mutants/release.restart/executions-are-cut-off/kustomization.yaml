@@ -4,7 +4,7 @@ kind: Kustomization
 metadata:
   name: executions-are-cut-off
   annotations:
-    gauntlet.test/breaks: inventory
+    gauntlet.test/breaks: availability
     gauntlet.test/check: release.restart/few-requests-fail
 resources:
   - ../../../deploy/base
