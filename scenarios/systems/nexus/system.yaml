@@ -743,7 +743,7 @@ troubleshooting:
     seen: {status: CreateContainerConfigError}
     promise: troubleshooting.authentication
   - symptom: Ingress not reaching pods
-    cause: {kind: Service, name: nexus-runtime, namespace: nexus-runtime, spec: {selector: {app: no-such-app}}}
+    cause: {kind: Service, name: nexus-runtime, namespace: nexus-runtime, spec: {selector: {app: nexus}}}
     seen: {route-silent: nexus-runtime}
     promise: troubleshooting.ingress
   - symptom: Autoscaling not triggering
