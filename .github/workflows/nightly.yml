@@ -73,7 +73,7 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
-      - name: Install the Kyverno CLI, which one mutant needs
+      - name: Install the Kyverno CLI, which mutants of policies need
         run: |
           conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
           sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
@@ -99,7 +99,7 @@ jobs:
         system: [cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, volundr, voting]
     steps:
       - uses: actions/checkout@v5
-      - name: Install the Kyverno CLI, which one mutant needs
+      - name: Install the Kyverno CLI, which mutants of policies need
         run: |
           conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
           sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
