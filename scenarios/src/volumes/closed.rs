@@ -60,6 +60,10 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     let policy = policy.to_owned();
     match (owner, stranger, engine) {
         (Some(message), ..) => check.unknown(Finding::not_observed(NotObserved::OwnerRefused { message })),
+        // Reported as a setting, so that the promise is configured, not proven: the cluster itself admits the pod.
+        (None, Some(why), _) if why.starts_with(kyverno::DENIED) => {
+            check.held(Finding::Conformance { properties: vec![why], differences: vec![] })
+        }
         (None, Some(why), _) if is_denial(&why) => check.held(Finding::message(why)),
         // The request was throttled or exceeded a quota, for example: the policy may not have been asked.
         (None, Some(why), _) => check.unknown(Finding::message(why)),
@@ -71,16 +75,11 @@ fn decide(check: &Check, policy: &str, engine: Engine, owner: Option<String>, st
     }
 }
 
-/// Whether an admission webhook, a ValidatingAdmissionPolicy or the Kyverno CLI denied a request. They choose their own
-/// status codes.
+/// Whether an admission webhook or a ValidatingAdmissionPolicy denied a request. They choose their own status codes.
 fn is_denial(message: &str) -> bool {
-    [
-        ("admission webhook ", " denied the request"),
-        ("ValidatingAdmissionPolicy ", " denied request"),
-        (kyverno::DENIED, ""),
-    ]
-    .iter()
-    .any(|(who, what)| message.contains(who) && message.contains(what))
+    [("admission webhook ", " denied the request"), ("ValidatingAdmissionPolicy ", " denied request")]
+        .iter()
+        .any(|(who, what)| message.contains(who) && message.contains(what))
 }
 
 /// Why the API server or `offline` would refuse a pod with these labels that mounts the claim; `None` if it is admitted.
@@ -157,5 +156,12 @@ mod tests {
             let result = decide(&check, "Policy p", engine, owner.map(str::to_owned), stranger.map(str::to_owned));
             assert_eq!(result.outcome, expected, "{owner:?} {stranger:?} {engine:?}");
         }
+    }
+
+    #[test]
+    fn a_refusal_by_the_kyverno_cli_is_reported_as_a_setting() {
+        let check = Check::new("volumes.promises", "volumes-closed", "p");
+        let result = decide(&check, "Policy p", Engine::Works, None, Some(format!("{}: not yours", kyverno::DENIED)));
+        assert!(result.outcome == Outcome::Held && matches!(result.finding, Finding::Conformance { .. }), "{result:?}");
     }
 }
