@@ -147,7 +147,9 @@ impl<'a> Commands<'a> {
             let ended = self.kubectl.run(&arguments, ctx.contract_folder(), procedure.within.0).await;
             printed(ended.map_err(|error| error.message)?)
         };
-        let before = match ctx.poll_until("the configuration to be shown", procedure.within.0, show).await {
+        // The control: an output that changes by itself shows no reload.
+        let stable = async || unchanged(show().await?, &show().await?);
+        let before = match ctx.poll_until("the configuration to be shown", procedure.within.0, stable).await {
             Ok(before) => before,
             Err(late) => {
                 ctx.record(check.unknown(late.finding(None)));
@@ -342,6 +344,11 @@ fn printed(ended: Ended) -> Result<String, String> {
     }
 }
 
+/// The first of two outputs without a command between them, if they are equal.
+fn unchanged(first: String, second: &str) -> Result<String, String> {
+    (first == second).then_some(first).ok_or_else(|| "the output of `shownBy` changes without a reload".to_owned())
+}
+
 /// One pass through the commands of a procedure.
 #[derive(Clone, Copy)]
 struct Pass<'a> {
@@ -434,5 +441,11 @@ mod tests {
         {
             assert_eq!(printed(Ended { exit_code, output_tail: output.to_owned() }).is_ok(), expected, "{output}");
         }
+    }
+
+    #[test]
+    fn an_output_that_changes_by_itself_is_not_compared() {
+        assert_eq!(unchanged("a: 1".to_owned(), "a: 1").as_deref(), Ok("a: 1"));
+        assert!(unchanged("at 10:00:00".to_owned(), "at 10:00:01").is_err());
     }
 }
