@@ -19,6 +19,12 @@ spec:
         - name: DATABASE_URL
           valueFrom:
             secretKeyRef: {name: prod-gorax-secrets, key: database-url}
+        - name: JWT_SECRET
+          valueFrom:
+            secretKeyRef: {name: prod-gorax-secrets, key: jwt-secret}
+        - name: ENCRYPTION_KEY
+          valueFrom:
+            secretKeyRef: {name: prod-gorax-secrets, key: encryption-key}
       securityContext:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}

@@ -22,6 +22,12 @@ spec:
             - name: DATABASE_URL
               valueFrom:
                 secretKeyRef: {name: prod-gorax-secrets, key: database-url}
+            - name: JWT_SECRET
+              valueFrom:
+                secretKeyRef: {name: prod-gorax-secrets, key: jwt-secret}
+            - name: ENCRYPTION_KEY
+              valueFrom:
+                secretKeyRef: {name: prod-gorax-secrets, key: encryption-key}
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits: {cpu: 250m, memory: 256Mi}
