@@ -3,11 +3,13 @@
 //! - [`timeline`]: chart data
 //! - [`matrix`]: the network matrix as a grid
 //! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: view models for the templates
+//! - [`inline_code`]: backticks in messages
 //! - [`assets`]: embedded styles and scripts
 
 mod assets;
 mod document;
 mod failures;
+mod inline_code;
 mod matrix;
 mod promises;
 mod scenario;

@@ -3,6 +3,7 @@
 use super::assets;
 use super::document::{Citation, Passage, contract, passages};
 use super::failures::{Failure, failures};
+use super::inline_code::inline_code;
 use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, Searched};
 use super::skipped::{SkippedGroup, skipped};
