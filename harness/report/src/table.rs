@@ -27,6 +27,9 @@ const METRICS: usize = 3;
 const REASONS: usize = 10;
 const OF_ONE_REASON: usize = 3;
 
+/// Maximum lines per caveat: enough to name what ran in place of each image of a large system.
+const OF_ONE_CAVEAT: usize = 10;
+
 /// Renders the final table, the findings and the report's path. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     let mut text = String::new();
@@ -63,7 +66,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     if run.interrupted {
         text.push_str("interrupted\n");
     }
-    for line in run.caveats().iter().flat_map(|caveat| wrapped(caveat, 0)) {
+    for line in run.caveats().iter().flat_map(|caveat| wrapped_to(caveat, 0, OF_ONE_CAVEAT)) {
         let _ = writeln!(text, "{line}");
     }
     for differs in run.unexpected() {
