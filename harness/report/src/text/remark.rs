@@ -89,8 +89,8 @@ pub fn remark(remark: &Remark) -> String {
             format!("routes not tested, since no pods of the deployment are behind their Services: {}", urls.join(", "))
         }
         Remark::RateLimitWithoutLoad { ingress } => format!(
-            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load, since no endpoint \
-             of the contract has `requestsPerSecond` for its host"
+            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load; that needs a \
+             contract with `requestsPerSecond` on an endpoint for its host"
         ),
         Remark::RateLimitTooHigh { ingress, per_second } => format!(
             "not judged: the rate limit of the Ingress {ingress}, since one client cannot reach {per_second} requests \

@@ -188,8 +188,8 @@ fn remarks_about_ingresses_are_one_sentence_each() {
         ),
         (
             Remark::RateLimitWithoutLoad { ingress: s("web") },
-            "not judged: whether the rate limit of the Ingress web allows its clients' load, since no endpoint of the \
-             contract has `requestsPerSecond` for its host",
+            "not judged: whether the rate limit of the Ingress web allows its clients' load; that needs a contract \
+             with `requestsPerSecond` on an endpoint for its host",
         ),
         (
             Remark::RateLimitTooHigh { ingress: s("web"), per_second: 900 },
