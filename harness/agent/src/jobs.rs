@@ -13,6 +13,7 @@
 //! |---|---|
 //! | `JOB_DURATION_MS` | how long the work of a job takes (that of the [`Pace`]) |
 //! | `JOB_VISIBILITY_MS` | how long a claimed job is hidden from other workers (15000) |
+//! | `JOB_POLL_MS` | how long a worker that found no job waits until it asks again (250) |
 //! | `JOB_BATCH` | how many jobs are claimed at a time (the concurrency of the [`Pace`]) |
 //! | `JOB_CONFIRM_FIRST` | set: jobs are acknowledged when claimed, and never redelivered |
 //! | `JOB_RESET_AT_START` | set: a starting worker claims jobs that other workers hold |
@@ -95,7 +96,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 /// has the job.
 const HELD_UP_SECONDS: u32 = 10;
 
-/// Poll interval when there are no jobs, and retry interval for recording a run.
+/// Retry interval for recording a run.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// The job queue's database, over one connection that is reopened after a failure.
@@ -271,6 +272,7 @@ pub struct Worker {
     concurrency: usize,
     work: Duration,
     visibility: Duration,
+    poll: Duration,
     batch: usize,
     confirms_first: bool,
     resets_at_start: bool,
@@ -294,6 +296,7 @@ impl Worker {
             concurrency,
             work: millis("JOB_DURATION_MS", job_ms)?,
             visibility: millis("JOB_VISIBILITY_MS", 15_000)?,
+            poll: millis("JOB_POLL_MS", 250)?,
             batch: batch.context("JOB_BATCH is not a number")?,
             confirms_first: env("JOB_CONFIRM_FIRST").is_some(),
             resets_at_start: env("JOB_RESET_AT_START").is_some(),
@@ -316,7 +319,7 @@ impl Worker {
                 }
             };
             if taken.is_empty() {
-                tokio::select! { () = sleep(PAUSE) => {}, () = shutdown.cancelled() => {} }
+                tokio::select! { () = sleep(self.poll) => {}, () = shutdown.cancelled() => {} }
             }
             stream::iter(taken).for_each_concurrent(self.concurrency, |run| self.complete(&jobs, run)).await;
         }
@@ -402,6 +405,7 @@ mod tests {
             concurrency: 1,
             work: Duration::ZERO,
             visibility: Duration::from_millis(1500),
+            poll: Duration::ZERO,
             batch: 7,
             confirms_first,
             resets_at_start,

@@ -1,6 +1,7 @@
 //! Queries the cluster to detect whether a symptom is present.
 
 use super::controller::{Controller, SilentRoute, error_status};
+use super::cpu;
 use super::sign::{Restarts, not_scaled, pending_claim, ready_endpoints, restarts, shows_on_pods};
 use crate::monitoring::targets::{Live, targets};
 use gauntlet_cluster::access::error_message;
@@ -124,6 +125,7 @@ impl<'a> Look<'a> {
         let pods = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         let pods: Vec<&Arc<Pod>> = pods.collect();
         let shows = match self.symptom.seen {
+            Sign::HighCpu => return self.cpu(&workload, &pods).await,
             Sign::ClaimPending => {
                 let api: Api<PersistentVolumeClaim> = Api::namespaced(self.ctx.access().client.clone(), namespace);
                 let claims = api.list(&ListParams::default()).await.map_err(|error| read_error("claims", &error))?;
@@ -136,6 +138,14 @@ impl<'a> Look<'a> {
         let name = &workload.name;
         let state = if problems.is_empty() { format!("all pods of {name} are healthy") } else { problems.join("; ") };
         Ok(Seen { shows, state })
+    }
+
+    async fn cpu(&self, workload: &Workload, pods: &[&Arc<Pod>]) -> Result<Seen, Error> {
+        let metrics = cpu::pod_metrics(self.ctx.access().client.clone(), &workload.namespace).await;
+        let metrics = metrics.map_err(|error| read_error("pods.metrics.k8s.io", &error))?;
+        let unmeasured = || Error::harness(format!("no container of {} has metrics and a CPU request", workload.name));
+        let usage = cpu::busiest(pods, &metrics).ok_or_else(unmeasured)?;
+        Ok(Seen { shows: usage.exceeds_request(), state: usage.to_string() })
     }
 
     /// Whether the monitors that were deployed lead to a pod through the Service, with the labels that it has now.

@@ -4,9 +4,11 @@
 //! - `groups`: which symptoms are produced at the same time
 //! - `look`: detects whether a symptom is present
 //! - `sign`: the pure part of that detection
+//! - `cpu`: the CPU usage of containers
 //! - `controller`: a harness pod in place of the ingress controller, for symptoms that are only visible from outside
 
 mod controller;
+mod cpu;
 mod groups;
 mod look;
 mod sign;

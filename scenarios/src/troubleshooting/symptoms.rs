@@ -94,20 +94,7 @@ async fn try_group(
     group: &[&Symptom],
 ) -> Result<bool, Error> {
     ctx.phase(Phase::Control);
-    let mut looks = Vec::new();
-    for symptom in group {
-        let look = Look::new(ctx, controller, symptom);
-        // The sign may be left over from before: autoscalers have no metrics for pods that have just started.
-        let _ = wait(ctx, &look, false, SETTLES_WITHIN).await;
-        let before = look.look().await?;
-        if before.shows {
-            let finding = Finding::not_observed(NotObserved::SymptomBefore { state: before.state });
-            ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).unknown(finding));
-        } else {
-            ctx.note(format!("no sign of `{}`: {}", symptom.symptom.value, before.state));
-            looks.push(look);
-        }
-    }
+    let looks = absent(ctx, controller, group).await?;
     let symptoms = looks.iter().map(|look| look.symptom.symptom.value.clone()).collect();
     let control = Control::Clean { finding: Finding::SymptomsAbsent { symptoms } };
     let (mut mistakes, mut nodes) = (Vec::new(), Vec::new());
@@ -133,6 +120,37 @@ async fn try_group(
     }
 }
 
+/// The control: returns the symptoms that are absent without their causes, and records why the others are not tried.
+async fn absent<'a>(
+    ctx: &'a ScenarioContext,
+    controller: Option<&'a Controller<'a>>,
+    group: &[&'a Symptom],
+) -> Result<Vec<Look<'a>>, Error> {
+    let mut looks = Vec::new();
+    for symptom in group {
+        let look = Look::new(ctx, controller, symptom);
+        // The sign may be left over from before: autoscalers have no metrics for pods that have just started.
+        let _ = wait(ctx, &look, false, SETTLES_WITHIN).await;
+        let before = match look.look().await {
+            // A cluster need not have a metrics server.
+            Err(error) if symptom.seen == Sign::HighCpu => {
+                let why = Finding::not_observed(NotObserved::NoCpuUsage { message: error.message });
+                ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).not_judged(why));
+                continue;
+            }
+            before => before?,
+        };
+        if before.shows {
+            let finding = Finding::not_observed(NotObserved::SymptomBefore { state: before.state });
+            ctx.record(check(ctx, names::SYMPTOM_SHOWS, symptom).unknown(finding));
+        } else {
+            ctx.note(format!("no sign of `{}`: {}", symptom.symptom.value, before.state));
+            looks.push(look);
+        }
+    }
+    Ok(looks)
+}
+
 /// An outage of the node whose loss has the most impact.
 fn outage(ctx: &ScenarioContext) -> Result<NodeOutage, Error> {
     let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
@@ -153,7 +171,10 @@ async fn produce<F: Fault>(
             let shown = wait(ctx, look, true, SHOWS_WITHIN).await;
             let check = check(ctx, names::SYMPTOM_SHOWS, look.symptom);
             ctx.record(match &shown {
-                Ok(()) => check.held(Finding::AsExpected),
+                Ok(state) => {
+                    ctx.note(format!("`{}` appeared: {state}", look.symptom.symptom.value));
+                    check.held(Finding::AsExpected)
+                }
                 Err(late) if may_be_ignored(look.symptom, &ctx.cluster().capabilities()) => {
                     check.unknown(late.finding(None))
                 }
@@ -180,9 +201,9 @@ async fn produce<F: Fault>(
         let check = check(ctx, names::SYMPTOM_GOES, look.symptom);
         match &gone {
             Err(late) => ctx.record(check.broken(late.finding(None))),
-            Ok(()) if has_shown => ctx.record(check.held(Finding::AsExpected)),
+            Ok(_) if has_shown => ctx.record(check.held(Finding::AsExpected)),
             // A symptom that never appeared cannot clear.
-            Ok(()) => {}
+            Ok(_) => {}
         }
         gone.is_ok()
     }));
@@ -196,12 +217,17 @@ fn may_be_ignored(symptom: &Symptom, capabilities: &BTreeSet<Capability>) -> boo
     is_policy && !capabilities.contains(&Capability::EnforcePolicies)
 }
 
-/// Waits until the symptom is present or absent, as `shows` specifies.
-async fn wait(ctx: &ScenarioContext, look: &Look<'_>, shows: bool, within: Duration) -> Result<(), TimedOut<String>> {
+/// Waits until the symptom is present or absent, as `shows` specifies. Returns the observed state.
+async fn wait(
+    ctx: &ScenarioContext,
+    look: &Look<'_>,
+    shows: bool,
+    within: Duration,
+) -> Result<String, TimedOut<String>> {
     let symptom = &look.symptom.symptom.value;
     let what = format!("the symptom `{symptom}` to {}", if shows { "appear" } else { "clear" });
     let is_so = async || match look.look().await {
-        Ok(seen) if seen.shows == shows => Ok(()),
+        Ok(seen) if seen.shows == shows => Ok(seen.state),
         Ok(seen) => Err(seen.state),
         Err(error) => Err(error.message),
     };

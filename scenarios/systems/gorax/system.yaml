@@ -133,6 +133,10 @@ promises:
     says: Pods that exceed their memory limit recover with more resources
     reference: gorax.md, Troubleshooting, High Memory/CPU Usage
     overlays: [production]
+  - id: troubleshooting.cpu
+    says: The metrics of pods show a worker that uses more CPU than it requests
+    reference: gorax.md, Troubleshooting, High Memory/CPU Usage
+    overlays: [production]
   - id: troubleshooting.ingress
     says: The Ingress is the first thing to look at where requests do not arrive
     reference: gorax.md, Troubleshooting, Ingress Not Working
@@ -906,6 +910,21 @@ troubleshooting:
       spec: {template: {spec: {containers: [{name: worker, resources: {requests: {memory: 4Mi}, limits: {memory: 4Mi}}}]}}}
     seen: {status: OOMKilled}
     promise: troubleshooting.memory
+    overlays: [production]
+  # The guide names no cause. Here a worker polls without a pause, and requests little enough to exceed that on a busy machine.
+  # `minReadySeconds` stops the rollout at that pod: otherwise the autoscaler would add more of them, up to 30.
+  - symptom: High CPU Usage
+    cause:
+      kind: Deployment
+      name: prod-gorax-worker
+      namespace: gorax-prod
+      spec:
+        minReadySeconds: 300
+        template:
+          spec:
+            containers: [{name: worker, env: [{name: JOB_POLL_MS, value: "0"}], resources: {requests: {cpu: 8m}}}]
+    seen: high-cpu
+    promise: troubleshooting.cpu
     overlays: [production]
   # The name of the Service without the prefix of its environment.
   - symptom: Ingress Not Working

@@ -101,6 +101,8 @@ pub enum Sign {
     NotReady,
     /// A container of its pods has restarted since the mistake was applied.
     Restarted,
+    /// A container of its pods uses more CPU than it requests, according to the metrics API.
+    HighCpu,
     /// One of its pods waits for an unbound claim.
     ClaimPending,
     /// One of its pods is still in the phase `Pending` half a minute after its creation, for any reason.

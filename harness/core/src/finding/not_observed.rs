@@ -116,6 +116,8 @@ pub enum NotObserved {
     NoNodeToDrain,
     /// The provider cannot stop nodes.
     NodesStay,
+    /// The CPU usage of a workload cannot be compared with its request, even without a fault.
+    NoCpuUsage { message: String },
     /// The images that run on this cluster have no other release.
     NoOtherRelease,
     /// Only the program of this workload knows which configuration it uses.

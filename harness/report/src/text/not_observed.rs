@@ -76,6 +76,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
         }
         NotObserved::NoNodeToDrain => "no node that may be drained runs pods of the deployment",
         NotObserved::NodesStay => "nodes of this cluster cannot be stopped",
+        NotObserved::NoCpuUsage { message } => return format!("CPU usage is not known: {message}"),
         NotObserved::NoOtherRelease => "there is no other release of the images that run on this cluster",
         NotObserved::ConfigurationInUse { workload } => {
             return format!(

@@ -94,9 +94,12 @@ fn sign(findings: &mut Findings<'_>, entry: &Symptom, cause: &Cause) {
     };
     let runs_pods = cause.kind.runs_pods() || cause.restarts.is_some();
     let (shows, where_it_does) = match &entry.seen {
-        Sign::Status(_) | Sign::NotReady | Sign::Restarted | Sign::ClaimPending | Sign::StaysPending => {
-            (runs_pods, "it shows on a workload: name one as the cause, or under `restarts`")
-        }
+        Sign::Status(_)
+        | Sign::NotReady
+        | Sign::Restarted
+        | Sign::HighCpu
+        | Sign::ClaimPending
+        | Sign::StaysPending => (runs_pods, "it shows on a workload: name one as the cause, or under `restarts`"),
         Sign::Unfinished => (is_job, "it shows on a Job: name one as the cause, or under `restarts`"),
         Sign::NoEndpoints | Sign::NotScraped => (cause.kind == CauseKind::Service, "it shows on a Service"),
         Sign::NotScaled => (cause.kind == CauseKind::HorizontalPodAutoscaler, "it shows on a HorizontalPodAutoscaler"),
