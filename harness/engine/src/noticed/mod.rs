@@ -111,7 +111,7 @@ impl ScenarioContext {
 
     fn repeated_warnings(&self, snapshot: &Snapshot) -> Vec<Change> {
         let warnings = self.warnings.lock().unwrap_or_else(PoisonError::into_inner);
-        let repeated = warnings.repeated(&self.workloads, snapshot, self.begun).into_iter();
+        let repeated = warnings.repeated(&self.workloads, &self.ready_pods, snapshot, self.begun).into_iter();
         let change = |(about, repeated): (String, Repeated)| {
             let Repeated { namespace, messages, pods, is_of_others, is_of_workload } = repeated;
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };

@@ -1,5 +1,6 @@
 //! Detects repeated Warning events.
 
+use super::ReadyPods;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Event;
@@ -39,6 +40,13 @@ struct Warning {
 }
 
 impl Warning {
+    /// Whether it is a failed startup or readiness probe of a pod that was not among the `ready` ones. These probes fail
+    /// until the program listens, and an autoscaler may add a pod at any time.
+    fn is_of_starting_pod(&self, ready: &[ReadyPods]) -> bool {
+        let is_new = self.kind == "Pod" && !ready.iter().any(|pods| pods.contains(&self.namespace, &self.name));
+        is_new && self.is_of_probe && !self.text.contains("Liveness probe")
+    }
+
     /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
     fn is_about(&self, workload: &Workload) -> bool {
         match (self.kind.as_str(), workload.kind.as_str()) {
@@ -95,10 +103,12 @@ impl Warnings {
         known.seen.push(now);
     }
 
-    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none.
+    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none. `ready` has
+    /// the pods that were ready at that time.
     pub fn repeated(
         &self,
         workloads: &[Workload],
+        ready: &[ReadyPods],
         snapshot: &Snapshot,
         since: Timestamp,
     ) -> BTreeMap<String, Repeated> {
@@ -107,7 +117,7 @@ impl Warnings {
             let seen = it.seen.iter().filter(|at| **at >= since).count();
             it.count >= IN_ALL && seen >= if it.is_of_probe { SEEN_OF_PROBES } else { SEEN }
         };
-        for warning in self.0.values().filter(is_repeated) {
+        for warning in self.0.values().filter(is_repeated).filter(|it| !it.is_of_starting_pod(ready)) {
             let is_pod = warning.kind == "Pod";
             let has_it = |workload: &&Workload| {
                 let mut pods = workload.pods(snapshot);
@@ -164,8 +174,29 @@ mod tests {
         ] {
             let mut warnings = Warnings::default();
             (3..5).for_each(|count| warnings.notice(&event(kind, name, "FailedCreate", count), at(count.into())));
-            let repeated = warnings.repeated(&workloads, &Snapshot::default(), at(0));
+            let repeated = warnings.repeated(&workloads, &[], &Snapshot::default(), at(0));
             assert_eq!(repeated[subject].is_of_workload, is_of_workload, "{kind} {name}");
+        }
+    }
+
+    #[test]
+    fn a_new_pod_may_fail_its_probes_while_it_starts() {
+        let pod = json!({"metadata": {"name": "web", "namespace": "shop", "uid": "u"},
+            "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+        let pods = vec![std::sync::Arc::new(serde_json::from_value(pod).unwrap())];
+        let (snapshot, workloads) = (Snapshot { pods, ..Snapshot::default() }, [Workload::new("Pod", "shop", "web")]);
+        let was_ready = [ReadyPods::of(&workloads[0], &snapshot)];
+        for (reason, message, ready, expected) in [
+            ("Unhealthy", "Readiness probe failed: refused", &[][..], 0),
+            ("Unhealthy", "Startup probe failed: refused", &[], 0),
+            ("Unhealthy", "Liveness probe failed: refused", &[], 1),
+            ("FailedMount", "no such secret", &[], 1),
+            ("Unhealthy", "Readiness probe failed: refused", &was_ready, 1),
+        ] {
+            let (mut warnings, now) = (Warnings::default(), Timestamp::UNIX_EPOCH);
+            let event = |count| Event { message: Some(message.to_owned()), ..event("Pod", "web", reason, count) };
+            (1..=3).for_each(|count| warnings.notice(&event(count), now));
+            assert_eq!(warnings.repeated(&workloads, ready, &snapshot, now).len(), expected, "{message}");
         }
     }
 
@@ -176,7 +207,7 @@ mod tests {
         let repeated = |events: &[(Event, i64)]| {
             let mut warnings = Warnings::default();
             events.iter().for_each(|(event, second)| warnings.notice(event, at(*second)));
-            warnings.repeated(&workloads, &Snapshot::default(), at(10)).into_keys().collect::<Vec<String>>()
+            warnings.repeated(&workloads, &[], &Snapshot::default(), at(10)).into_keys().collect::<Vec<String>>()
         };
         let claim = |count| event("PersistentVolumeClaim", "data", "ProvisioningFailed", count);
         assert_eq!(repeated(&[(claim(1), 5), (claim(2), 11), (claim(3), 13)]), ["data"]);
