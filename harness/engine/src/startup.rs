@@ -6,8 +6,8 @@ use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
-    AwaitedJobs, Existing, Problem, Startup, Workload, awaited_driver, late_policies, may_be_too_early, met_delays,
-    problems, unready,
+    AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, Workload, awaited_driver, below_minimum, late_policies,
+    may_be_too_early, met_delays, problems, unready,
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
@@ -90,10 +90,13 @@ impl Start<'_> {
         let (mut jobs, begun) = (AwaitedJobs::default(), Instant::now());
         let processors = Processors::of(self.cluster);
         let condition = |snapshot: &Snapshot| {
-            let lacking = match self.system.has_promises() {
+            let mut lacking = match self.system.has_promises() {
                 true => ready::unmet_conditions(self.workloads, snapshot, ready::now()),
                 false => jobs.unmet_conditions(Instant::now(), self.workloads, snapshot, ready::now()),
             };
+            if begun.elapsed() < SCALED_WITHIN.min(within / 2) {
+                lacking.extend(below_minimum(self.system.known_objects(), snapshot));
+            }
             if lacking.is_empty() { Ok(()) } else { Err(lacking.join("; ")) }
         };
         let timed_out = tokio::select! {

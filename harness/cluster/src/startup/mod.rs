@@ -4,6 +4,7 @@
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
 //! - [`admission`]: programs that exit before network policies have admitted their pods
+//! - [`autoscalers`]: workloads that are still below their minimum
 //! - [`delays`]: other delays that affected a pod
 //! - [`jobs`]: whether to wait for a job to complete, and for how long
 //! - [`endless`]: commands that never exit
@@ -13,6 +14,7 @@
 //! of problem has its own grace period before it is certain.
 
 mod admission;
+mod autoscalers;
 mod creators;
 mod delays;
 mod endless;
@@ -22,6 +24,7 @@ mod references;
 mod volumes;
 
 pub use admission::{late_policies, may_be_too_early};
+pub use autoscalers::{SCALED_WITHIN, below_minimum};
 pub use delays::met_delays;
 pub use jobs::AwaitedJobs;
 pub use problems::{Problem, Workload, awaited_driver, problems, unready, workloads};

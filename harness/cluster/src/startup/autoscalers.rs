@@ -1,0 +1,51 @@
+//! Workloads that their autoscalers have yet to scale to `minReplicas`.
+//!
+//! An autoscaled workload should have no `replicas` in its manifest, and then starts with one pod. Kubernetes first
+//! reconciles a new autoscaler after its sync period, 15 s by default, when that pod may already be ready.
+
+use crate::ready::counts;
+use crate::view::Snapshot;
+use serde_json::Value;
+use std::time::Duration;
+
+/// Three sync periods. An autoscaler that has not acted by then is left to the scenarios that judge it.
+pub const SCALED_WITHIN: Duration = Duration::from_secs(45);
+
+/// Describes each workload with fewer replicas than its HorizontalPodAutoscaler in `objects` demands. Zero replicas
+/// disable autoscaling.
+pub fn below_minimum(objects: &[Value], snapshot: &Snapshot) -> Vec<String> {
+    let below = |autoscaler: &Value| {
+        let (spec, namespace) = (&autoscaler["spec"], autoscaler["metadata"]["namespace"].as_str());
+        let (kind, name) = (spec["scaleTargetRef"]["kind"].as_str()?, spec["scaleTargetRef"]["name"].as_str()?);
+        let (_, replicas) = counts(kind, (namespace.unwrap_or("default"), name), snapshot)?;
+        let minimum = spec["minReplicas"].as_i64()?;
+        let is_below = (1..minimum).contains(&replicas.into());
+        is_below.then(|| format!("{name} has {replicas} of its autoscaler's minimum of {minimum} replicas"))
+    };
+    objects.iter().filter(|object| object["kind"] == "HorizontalPodAutoscaler").filter_map(below).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{from_value, json};
+    use std::sync::Arc;
+
+    #[test]
+    fn a_workload_is_awaited_only_if_its_autoscaler_will_add_pods() {
+        for (replicas, namespace, minimum, expected) in [
+            (1, "shop", Some(2), 1),
+            (2, "shop", Some(2), 0),
+            (0, "shop", Some(2), 0),
+            (1, "shop", None, 0),
+            (1, "bank", Some(2), 0),
+        ] {
+            let web = json!({"metadata": {"name": "web", "namespace": "shop"},
+                "spec": {"replicas": replicas, "selector": {}, "template": {}}, "status": {}});
+            let snapshot = Snapshot { deployments: vec![Arc::new(from_value(web).unwrap())], ..Snapshot::default() };
+            let autoscaler = json!({"kind": "HorizontalPodAutoscaler", "metadata": {"namespace": namespace},
+                "spec": {"scaleTargetRef": {"kind": "Deployment", "name": "web"}, "minReplicas": minimum}});
+            assert_eq!(below_minimum(&[autoscaler], &snapshot).len(), expected, "{replicas} {namespace} {minimum:?}");
+        }
+    }
+}
