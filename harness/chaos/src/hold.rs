@@ -59,18 +59,19 @@ impl HoldContainer {
         &self,
         fault_context: &FaultContext,
         what: &str,
+        within: Duration,
         condition: fn(&ContainerStatus, &ContainerStatus) -> Result<T, String>,
     ) -> Result<T, Unproven> {
         let victim = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
-        let seen = fault_context.view.wait_for(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), |snapshot| {
+        let seen = fault_context.view.wait_for(&what, within, fault_context.progress.as_ref(), |snapshot| {
             condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?)
         });
         seen.await.map_err(Unproven::from)
     }
 
     async fn is_dead(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
-        self.shows(fault_context, "be dead", death_of).await?;
+        self.shows(fault_context, "be dead", SHOWS_WITHIN, death_of).await?;
         let paused = self.is_successor_paused(fault_context).await?;
         if paused == Some(false) {
             return Err(Unproven::Successor { container: self.container.clone(), is_paused: false });
@@ -79,7 +80,8 @@ impl HoldContainer {
     }
 
     async fn runs_again(&self, fault_context: &FaultContext) -> Result<Observed, Unproven> {
-        let restarts = self.shows(fault_context, "run again", return_of).await?;
+        let within = SHOWS_WITHIN + back_off(self.victim()?.restart_count);
+        let restarts = self.shows(fault_context, "run again", within, return_of).await?;
         if self.is_successor_paused(fault_context).await? == Some(true) {
             return Err(Unproven::Successor { container: self.container.clone(), is_paused: true });
         }
@@ -127,6 +129,16 @@ fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), Strin
         137 => Ok(()),
         code => Err(format!("it exited with code {code}, not by SIGKILL")),
     }
+}
+
+/// The longest that a kubelet delays the next start of a container with so many restarts: not at all at first, then 10 s,
+/// doubling up to five minutes (Kubernetes documentation, Pod Lifecycle).
+fn back_off(restarts: i32) -> Duration {
+    Duration::from_secs(match restarts {
+        ..=0 => 0,
+        1..=5 => 5 << restarts,
+        _ => 300,
+    })
 }
 
 fn is_running(status: &ContainerStatus) -> bool {
@@ -185,6 +197,11 @@ mod tests {
         ] {
             assert_eq!(death_of(&victim, &now).is_ok(), effective, "{now:?}");
         }
+    }
+
+    #[test]
+    fn a_container_that_was_killed_before_gets_longer_to_return() {
+        assert_eq!([0, 1, 2, 5, 6, 100].map(|restarts| back_off(restarts).as_secs()), [0, 10, 20, 160, 300, 300]);
     }
 
     #[test]

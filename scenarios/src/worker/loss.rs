@@ -40,7 +40,8 @@ impl Scenario for WorkerLoss {
             summary: "workers are killed under load: every accepted job finishes once, and is rerun only after a kill",
             needs: &[HoldContainer::NEEDS],
             cluster: ClusterNeed::Shared,
-            deadline: HumanDuration::from_secs(1200),
+            // A real kubelet delays nine restarts by 20 minutes in all.
+            deadline: HumanDuration::from_secs(2400),
         }
     }
 
