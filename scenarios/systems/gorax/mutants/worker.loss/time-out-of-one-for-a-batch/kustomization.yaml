@@ -19,7 +19,7 @@ patches:
         value: {name: JOB_BATCH, value: "1000"}
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: {name: JOB_VISIBILITY_MS, value: "1500"}
+        value: {name: JOB_VISIBILITY_MS, value: "1000"}
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: {name: JOB_DURATION_MS, value: "900"}
+        value: {name: JOB_DURATION_MS, value: "280"}
