@@ -2,11 +2,15 @@
 //! metric with a number, or built from the labels of live targets.
 
 use super::scrape::of_monitor;
+use super::waits::seconds;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+/// For a single series, these aggregations return the series itself.
+const AGGREGATIONS: [&str; 4] = ["sum", "min", "max", "avg"];
 
 /// A series with its healthy values and the values that trigger the alert.
 #[derive(Debug, Clone, PartialEq)]
@@ -35,6 +39,18 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     Some(names.into_iter().map(example).collect())
 }
 
+/// A counter that grows a little slower, and then a little faster, than the limit on its `rate` or `increase` allows.
+/// That of [`examples`] grows so fast that the alert's wait begins at once, and also exceeds a limit that is far too high.
+pub fn near_limit(alert: &Alert) -> Option<Example> {
+    let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
+    let limit = number(right).filter(|it| *it > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
+    let value = argument(left, &AGGREGATIONS).unwrap_or(left);
+    let (selector, range) = counter(value)?;
+    let per_seconds = if argument(value, &["increase"]).is_some() { seconds(range).filter(|it| *it > 0)? } else { 1 };
+    let growing = |share: f64| Course::Values { first: 0.0, each_minute: share * limit * 60.0 / per_seconds as f64 };
+    Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
+}
+
 /// The `up` series of the targets that Prometheus has `seen`: first only those of other monitors are down, and then only
 /// those of `monitor`. `None` if it has no targets.
 pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
@@ -59,13 +75,17 @@ fn derived(expression: &str) -> Option<Example> {
     }
     let (left, operator, right) = comparison(expression)?;
     let limit = number(right)?;
-    // For a single series, these aggregations return the series itself.
-    let value = argument(left, &["sum", "min", "max", "avg"]).unwrap_or(left);
-    let (selector, (healthy, cause)) = match argument(value, &["rate", "irate", "increase"]) {
-        Some(range) => (range.trim_end().strip_suffix(']')?.rsplit_once('[')?.0, growths(operator, limit)?),
+    let value = argument(left, &AGGREGATIONS).unwrap_or(left);
+    let (selector, (healthy, cause)) = match counter(value) {
+        Some((selector, _)) => (selector, growths(operator, limit)?),
         None => (value, values(operator, limit)),
     };
     Some(Example { name: series(selector)?, healthy, cause })
+}
+
+/// The selector and the range, if the text is the `rate`, `irate` or `increase` of a counter.
+fn counter(text: &str) -> Option<(&str, &str)> {
+    argument(text, &["rate", "irate", "increase"])?.trim_end().strip_suffix(']')?.rsplit_once('[')
 }
 
 /// The argument, if the text is a single call of one of these functions. `by (…)` may follow the function name.
@@ -222,6 +242,22 @@ mod tests {
             Course::Absent => "_".to_owned(),
             Course::Values { first, each_minute: 0.0 } => first.to_string(),
             Course::Values { first, each_minute } => format!("{first}{each_minute:+}"),
+        }
+    }
+
+    #[test]
+    fn a_counter_grows_just_below_and_then_just_above_its_limit() {
+        let growing = |each_minute| Course::Values { first: 0.0, each_minute };
+        for (expression, expected) in [
+            ("increase(restarts[1h]) > 240", Some([3.0, 5.0])),
+            ("sum(rate(errors[5m])) >= 2", Some([90.0, 150.0])),
+            ("rate(errors[5m]) > 0", None),
+            ("rate(requests[5m]) < 2", None),
+            ("queue > 5", None),
+        ] {
+            let alert = format!("{{name: A, expression: '{expression}', severity: warning, for: 0s}}");
+            let found = near_limit(&gauntlet_core::yaml::parse("system.yaml", &alert).unwrap());
+            assert_eq!(found.map(|it| [it.healthy, it.cause]), expected.map(|it| it.map(growing)), "{expression}");
         }
     }
 

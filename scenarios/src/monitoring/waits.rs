@@ -1,7 +1,7 @@
 //! Checks an alert's `for` duration: `promtool` replays its cause in simulated time against the deployed rules. It
 //! needs no cluster, so it runs on this machine.
 
-use super::cause::{Example, examples, loss_of};
+use super::cause::{Example, examples, loss_of, near_limit};
 use gauntlet_cluster::host::programs;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::Course;
@@ -46,7 +46,12 @@ pub async fn judge(check: &Check, alert: &Alert, rules: &Value, targets: Option<
     };
     let folder = tempfile::tempdir().with_context(|| "cannot create a folder for promtool")?;
     let times = Times::new(alert, rules);
-    for (name, content) in [("rules.json", rules), ("test.json", &test_file(alert, &times, &examples))] {
+    let near_limit = near_limit(alert).map(|example| test(alert, &times, &[example]));
+    let tests: Vec<Value> = [test(alert, &times, &examples)].into_iter().chain(near_limit).collect();
+    // JSON is valid YAML.
+    let interval = format!("{}s", times.evaluated_every);
+    let file = json!({"rule_files": ["rules.json"], "evaluation_interval": interval, "tests": tests});
+    for (name, content) in [("rules.json", rules), ("test.json", &file)] {
         let path = folder.path().join(name);
         std::fs::write(&path, content.to_string()).with_context(|| format!("cannot write {}", path.display()))?;
     }
@@ -97,7 +102,7 @@ fn longest_range(expression: &str) -> u64 {
 }
 
 /// Parses a Prometheus duration, which may also be in days or weeks.
-fn seconds(text: &str) -> Option<u64> {
+pub(super) fn seconds(text: &str) -> Option<u64> {
     let of = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
     match (text.strip_suffix('d'), text.strip_suffix('w')) {
         (Some(days), _) => of(days, 86_400),
@@ -106,8 +111,8 @@ fn seconds(text: &str) -> Option<u64> {
     }
 }
 
-/// The file for `promtool test rules`. JSON is valid YAML.
-fn test_file(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
+/// One test group for `promtool test rules`.
+fn test(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
     let series = examples.iter().map(|example| {
         let healthy = values(example.healthy, times.cause / SAMPLED_EVERY);
         let cause = values(example.cause, (times.deadline - times.cause) / SAMPLED_EVERY + 1);
@@ -124,13 +129,9 @@ fn test_file(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
     let fires = question(FIRES, times.deadline, json!([{"labels": "{}", "value": 1}]));
     let questions: Vec<Value> = [Some(silent), waits, Some(fires)].into_iter().flatten().collect();
     json!({
-        "rule_files": ["rules.json"],
-        "evaluation_interval": format!("{}s", times.evaluated_every),
-        "tests": [{
-            "interval": format!("{SAMPLED_EVERY}s"),
-            "input_series": series.collect::<Vec<Value>>(),
-            "promql_expr_test": questions,
-        }],
+        "interval": format!("{SAMPLED_EVERY}s"),
+        "input_series": series.collect::<Vec<Value>>(),
+        "promql_expr_test": questions,
     })
 }
 
@@ -205,8 +206,7 @@ mod tests {
         let alert = Alert { fires_when: vec![Series::try_from("up _".to_owned()).unwrap()], ..alert("absent(up)", 0) };
         let times = Times { evaluated_every: 60, cause: 120, waited: 120, deadline: 420 };
         let examples = [Example { name: "up".to_owned(), healthy: Course::constant(1.0), cause: Course::Absent }];
-        let file = test_file(&alert, &times, &examples);
-        let test = &file["tests"][0];
+        let test = &test(&alert, &times, &examples);
         assert_eq!(test["input_series"], json!([{"series": "up", "values": "1+0x7 stale _x20"}]));
         let until: Vec<&str> = list(test, "promql_expr_test").filter_map(|it| it["eval_time"].as_str()).collect();
         assert_eq!(until, ["119s", "420s"], "an alert that does not wait may fire at once");
