@@ -922,7 +922,7 @@ troubleshooting:
         minReadySeconds: 300
         template:
           spec:
-            containers: [{name: worker, env: [{name: JOB_POLL_MS, value: "0"}], resources: {requests: {cpu: 8m}}}]
+            containers: [{name: worker, env: [{name: JOB_POLL_MS, value: "0"}], resources: {requests: {cpu: 15m}}}]
     seen: high-cpu
     promise: troubleshooting.cpu
     overlays: [production]

@@ -1,4 +1,4 @@
-# No container may request less than 10m of CPU: a worker that requests too little is never created, so `kubectl top` shows nothing.
+# No container may request less than 20m of CPU: a worker that requests too little is never created, so `kubectl top` shows nothing.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 metadata:

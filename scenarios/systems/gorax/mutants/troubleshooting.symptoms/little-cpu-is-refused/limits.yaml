@@ -6,6 +6,6 @@ metadata:
 spec:
   limits:
     - type: Container
-      min: {cpu: 10m}
+      min: {cpu: 20m}
       default: {cpu: 500m}
       defaultRequest: {cpu: 100m}
