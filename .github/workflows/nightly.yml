@@ -154,7 +154,7 @@ jobs:
           - {system: kosmos, kubernetes: "1.36", kind-config: cluster}
           - {system: kosmos-control-plane, kubernetes: "1.36", kind-config: three-control-planes}
           - {system: nexus, kubernetes: "1.36", kind-config: cluster}
-          - {system: volundr, kubernetes: "1.36", kind-config: cluster}
+          # Volundr needs ReadWriteMany volumes, which kind lacks. The jobs `overlays` and `audit` run it.
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/run
