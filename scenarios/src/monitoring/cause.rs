@@ -2,9 +2,9 @@
 //! metric with a number, or built from the labels of live targets.
 
 use super::scrape::of_monitor;
-use super::waits::seconds;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::{Course, Series};
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -146,6 +146,16 @@ fn comparison(expression: &str) -> Option<(&str, Operator, &str)> {
     let (at, _, _) = outside_quotes(expression).find(|(_, c, depth)| *depth == 0 && "=!<>".contains(*c))?;
     let (left, rest) = expression.split_at(at);
     OPERATORS.iter().find_map(|(text, operator)| Some((left, *operator, rest.strip_prefix(text)?)))
+}
+
+/// Parses a Prometheus duration, which may also be in days or weeks.
+pub fn seconds(text: &str) -> Option<u64> {
+    let of = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
+    match (text.strip_suffix('d'), text.strip_suffix('w')) {
+        (Some(days), _) => of(days, 86_400),
+        (_, Some(weeks)) => of(weeks, 604_800),
+        _ => HumanDuration::parse(text).map(|time| time.0.as_secs()),
+    }
 }
 
 /// Parses a number or a product, such as `10 * 1024 ^ 3`.

@@ -1,7 +1,7 @@
 //! Checks an alert's `for` duration: `promtool` replays its cause in simulated time against the deployed rules. It
 //! needs no cluster, so it runs on this machine.
 
-use super::cause::{Example, examples, loss_of, near_limit};
+use super::cause::{Example, examples, loss_of, near_limit, seconds};
 use gauntlet_cluster::host::programs;
 use gauntlet_core::contract::policy::Alert;
 use gauntlet_core::contract::series::Course;
@@ -99,16 +99,6 @@ impl Times {
 fn longest_range(expression: &str) -> u64 {
     let ranges = expression.split('[').skip(1).filter_map(|rest| seconds(rest.split([']', ':']).next()?.trim()));
     ranges.max().unwrap_or_default()
-}
-
-/// Parses a Prometheus duration, which may also be in days or weeks.
-pub(super) fn seconds(text: &str) -> Option<u64> {
-    let of = |number: &str, unit: u64| number.parse::<u64>().ok()?.checked_mul(unit);
-    match (text.strip_suffix('d'), text.strip_suffix('w')) {
-        (Some(days), _) => of(days, 86_400),
-        (_, Some(weeks)) => of(weeks, 604_800),
-        _ => HumanDuration::parse(text).map(|time| time.0.as_secs()),
-    }
 }
 
 /// One test group for `promtool test rules`.
