@@ -12,19 +12,18 @@ use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::rollout_history::is_trimmed;
 use gauntlet_chaos::{Disturbance, Fault};
-use gauntlet_cluster::kubectl::{Ended, Kubectl};
-use gauntlet_cluster::nodes;
+use gauntlet_cluster::kubectl::{self, Ended, Kubectl};
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{nodes, ownership};
 use gauntlet_core::contract::model::Ref;
-use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue, applied_folder};
+use gauntlet_core::contract::procedure::{Effect, Procedure, RunValue};
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::{Check, Error, Finding, Observed, Proof, Situation, Subject, Unproven, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -36,7 +35,7 @@ const SETTLES_WITHIN: Duration = Duration::from_secs(180);
 /// All procedures of a contract as one fault: their changes are healed together.
 pub struct Commands<'a> {
     ctx: &'a ScenarioContext,
-    kubectl: Kubectl,
+    kubectl: Kubectl<'a>,
     /// The nodes that commands refer to. The first one runs pods of the system.
     nodes: Vec<String>,
     before: Before,
@@ -71,7 +70,9 @@ impl<'a> Commands<'a> {
         let jobs: Vec<(&str, &str)> = jobs.map(|job| (job.namespace.as_str(), job.name.as_str())).collect();
         let before = Before::of(ctx.access(), &deployments, &jobs, nodes.clone()).await?;
         let pods = ctx.workloads.iter().flat_map(|workload| workload.pods(&snapshot)).filter_map(|pod| pod.uid());
-        let (pods, kubectl) = (pods.collect(), Kubectl::new(ctx.access())?);
+        let mut namespaces = ownership::namespaces(ctx.deployed_objects());
+        namespaces.extend(contract.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()));
+        let (pods, kubectl) = (pods.collect(), Kubectl { access: ctx.access(), run: &ctx.run, namespaces });
         Ok(Self { ctx, kubectl, nodes, before, templates, last, pods, has_failed: AtomicBool::new(false) })
     }
 
@@ -142,9 +143,9 @@ impl<'a> Commands<'a> {
     /// not reported, since a configuration may have secrets.
     async fn run_and_compare(&self, pass: Pass<'_>, shown_by: &str, check: Check) -> Result<bool, Error> {
         let (ctx, procedure) = (self.ctx, pass.procedure);
-        let arguments = procedure.arguments(shown_by, |value| pass.value(value)).map_err(Error::input)?;
+        let command = procedure.command(shown_by, |value| pass.value(value)).map_err(Error::input)?;
         let show = async || {
-            let ended = self.kubectl.run(&arguments, ctx.contract_folder(), procedure.within.0).await;
+            let ended = self.kubectl.run(&command, ctx.contract_folder(), procedure.within.0).await;
             printed(ended.map_err(|error| error.message)?)
         };
         // The control: an output that changes by itself shows no reload.
@@ -214,14 +215,15 @@ impl<'a> Commands<'a> {
                 self.restart_node(pass, command).await?;
                 continue;
             }
-            let arguments = procedure.arguments(command, |value| pass.value(value)).map_err(Error::input)?;
+            let parsed = procedure.command(command, |value| pass.value(value)).map_err(Error::input)?;
             let (mut folder, mut unbuilt) = (None, None);
-            if let Some(path) = applied_folder(&arguments) {
+            if let Some(path) = parsed.applied_folder() {
                 unbuilt = (!self.builds(pass, command, path).await?).then(|| path.to_owned());
                 folder = Some(self.manifests(procedure, path)?);
             }
             let folder = folder.as_ref().map_or(self.ctx.contract_folder(), TempDir::path);
-            let ended = self.run(procedure, &arguments, folder).await?;
+            self.ctx.note(format!("kubectl {}", parsed.arguments.join(" ")));
+            let ended = self.kubectl.run(&parsed, folder, procedure.within.0).await?;
             let check = self.check(pass, names::COMMAND_WORKS, command);
             if let (Some(path), Some(0)) = (unbuilt, ended.exit_code) {
                 self.ctx.record(check.not_judged(Finding::not_observed(NotObserved::OtherFolderApplied { path })));
@@ -247,11 +249,6 @@ impl<'a> Commands<'a> {
         }
     }
 
-    async fn run(&self, procedure: &Procedure, arguments: &[String], folder: &Path) -> Result<Ended, Error> {
-        self.ctx.note(format!("kubectl {}", arguments.join(" ")));
-        self.kubectl.run(arguments, folder, procedure.within.0).await
-    }
-
     /// Records a command's result. Returns whether it succeeded.
     fn record(&self, check: &Check, ended: Ended) -> bool {
         let Ended { exit_code, output_tail: message } = ended;
@@ -271,7 +268,7 @@ impl<'a> Commands<'a> {
             Some(mutant) => (".", mutant),
             None => (path, self.ctx.contract_folder()),
         };
-        let built = self.run(pass.procedure, &["kustomize", path].map(str::to_owned), folder).await?;
+        let built = kubectl::build(path, folder, pass.procedure.within.0).await?;
         Ok(self.record(&self.check(pass, names::OVERLAY_BUILDS, command), built))
     }
 

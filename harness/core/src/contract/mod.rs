@@ -22,6 +22,7 @@ pub mod accepted;
 pub mod access;
 pub mod canary;
 pub mod check;
+pub mod command;
 pub mod deployment;
 pub mod judged_by;
 pub mod migration;

@@ -1,5 +1,6 @@
 //! Documented procedures: their commands as printed, and their expected effects.
 
+use super::command::Command;
 use super::model::{Only, Ref};
 use super::store::five_minutes;
 use crate::duration::HumanDuration;
@@ -74,13 +75,17 @@ impl Effect {
 }
 
 impl Procedure {
-    /// The arguments of a command after `kubectl`, with placeholders replaced by `value`.
+    /// One of its commands, with placeholders replaced by `value`.
     ///
     /// # Errors
     /// The reason why the command cannot be run.
-    pub fn arguments(&self, command: &str, value: impl Fn(RunValue) -> String) -> Result<Vec<String>, &'static str> {
-        let filled = self.values.iter().fold(command.to_owned(), |text, (part, of)| text.replace(part, &value(*of)));
-        arguments(&filled)
+    pub fn command(&self, printed: &str, value: impl Fn(RunValue) -> String) -> Result<Command, String> {
+        Command::parse(&self.values.iter().fold(printed.to_owned(), |text, (part, of)| text.replace(part, &value(*of))))
+    }
+
+    /// Everything that is run, as printed.
+    pub fn printed(&self) -> impl Iterator<Item = &Located<String>> {
+        self.commands.iter().filter(|command| !self.is_node_restart(command)).chain(&self.shown_by)
     }
 
     /// Whether a restart of the node replaces this command.
@@ -100,26 +105,8 @@ impl Procedure {
 
     /// The folders that its commands apply.
     pub fn applied_folders(&self) -> impl Iterator<Item = String> {
-        let arguments = self.commands.iter().filter_map(|command| arguments(&command.value).ok());
-        arguments.filter_map(|arguments| applied_folder(&arguments).map(str::to_owned))
-    }
-}
-
-/// The kustomization that `kubectl apply -k` applies.
-pub fn applied_folder(arguments: &[String]) -> Option<&str> {
-    let is_apply = arguments.first().is_some_and(|verb| verb == "apply");
-    let option = arguments.iter().position(|word| word == "-k" || word == "--kustomize").filter(|_| is_apply)?;
-    arguments.get(option + 1).map(String::as_str)
-}
-
-fn arguments(command: &str) -> Result<Vec<String>, &'static str> {
-    let words = shlex::split(&command.replace("\\\n", " ")).ok_or("it has an unterminated quote")?;
-    let Some((_, arguments)) = words.split_first().filter(|(program, _)| *program == "kubectl") else {
-        return Err("it does not begin with `kubectl`, which is the only program that is run");
-    };
-    match arguments.iter().any(|word| word.contains(['|', '<', '>', ';', '&', '`', '$'])) {
-        true => Err("it needs a shell, and commands are run without one"),
-        false => Ok(arguments.to_vec()),
+        let commands = self.commands.iter().filter_map(|command| Command::parse(command).ok());
+        commands.filter_map(|command| command.applied_folder().map(str::to_owned))
     }
 }
 
@@ -151,37 +138,8 @@ mod tests {
                 &["get", "pods", "-o", "jsonpath={.items[*].metadata.name}"],
             ),
         ] {
-            let arguments = procedure(command, values).arguments(command, |_| "x".to_owned());
-            assert_eq!(arguments.unwrap(), expected, "{command}");
-        }
-    }
-
-    #[test]
-    fn commands_that_need_a_shell_are_refused() {
-        for command in [
-            "kubectl get secret a -o yaml | kubectl apply -f -",
-            "kubectl get all -o yaml > backup.yaml",
-            "kubectl exec web -- psql $DATABASE_URL",
-            "kubectl delete pod a; rm -r /",
-            "kubectl drain <node>",
-            "rm -r /",
-            "kubectl get 'pods",
-            "",
-        ] {
-            assert!(procedure(command, "{}").arguments(command, |_| String::new()).is_err(), "{command}");
-        }
-    }
-
-    #[test]
-    fn a_folder_is_applied_by_apply_alone() {
-        for (command, expected) in [
-            ("kubectl apply -k deploy/production", Some("deploy/production")),
-            ("kubectl apply -f web.yaml", None),
-            ("kubectl diff -k deploy/production", None),
-            ("kubectl apply -k", None),
-        ] {
-            let folders: Vec<String> = procedure(command, "{}").applied_folders().collect();
-            assert_eq!(folders.first().map(String::as_str), expected, "{command}");
+            let parsed = procedure(command, values).command(command, |_| "x".to_owned());
+            assert_eq!(parsed.unwrap().arguments, expected, "{command}");
         }
     }
 

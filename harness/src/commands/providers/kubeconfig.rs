@@ -7,9 +7,11 @@ use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images::AGENT_IMAGE;
+use gauntlet_cluster::kubectl;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::provider::kubeconfig::{Kubeconfig, default_file};
 use gauntlet_core::Error;
+use gauntlet_core::contract::procedure::Procedure;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::plan::{self as engine_plan, Planned};
@@ -44,8 +46,18 @@ pub fn from_arguments(arguments: &ClusterArgs, details: &Details<'_>) -> Result<
 impl CommandLineProvider for Kubeconfig {
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error> {
         self.check().await?;
+        if run.arguments.agent_image.is_none() {
+            let name = format!("REGISTRY/gauntlet-agent:{}", env!("CARGO_PKG_VERSION"));
+            return Err(Error::input("--cluster kubeconfig requires --agent-image, the image of Gauntlet's own pods")
+                .hint(format!(
+                    "build it and push it to your registry: gauntlet agent-image {name} && docker push {name}"
+                ))
+                .hint(format!("then add --agent-image {name}")));
+        }
         let objects = all_objects(run.system, run.scenarios.iter().any(|planned| planned.scenario.migrates())).await?;
-        consent::ask(plan(self, run, &objects), run.arguments.cluster.yes)
+        let plan = plan(self, run, &objects);
+        procedures(run).try_for_each(|procedure| check_confined(procedure, &plan.namespaces, run.system))?;
+        consent::ask(plan, run.arguments.cluster.yes)
     }
 
     /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
@@ -107,8 +119,33 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
             .iter()
             .map(|planned| (planned.scenario.info().name.to_owned(), planned.scenario.info().summary))
             .collect(),
+        commands: procedures(run).flat_map(Procedure::printed).map(|command| command.value.clone()).collect(),
         keep: arguments.keep.is_some(),
     }
+}
+
+/// The procedures whose commands the run executes.
+fn procedures(run: PreparedRun<'_>) -> impl Iterator<Item = &Procedure> {
+    let is_planned = run.scenarios.iter().any(|planned| planned.scenario.info().name == "procedures.printed");
+    run.system.deployment().filter(|_| is_planned).into_iter().flat_map(|deployment| deployment.procedures())
+}
+
+/// Refuses commands whose text shows that they reach outside of the run. The others are confined when they run.
+fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: &System) -> Result<(), Error> {
+    // No node can have this name.
+    const CHOSEN: &str = "CHOSEN";
+    for printed in procedure.printed() {
+        let command = procedure.command(printed, |_| CHOSEN.to_owned()).map_err(Error::input)?;
+        kubectl::check_files(&command, &system.folder)?;
+        if let Some(why) = command.reach_beyond(namespaces, &[CHOSEN.to_owned()]) {
+            let (line, printed) = (printed.line, printed.trim());
+            return Err(Error::input(format!(
+                "line {line} of the contract: `{printed}` reaches outside of the run: {why}"
+            ))
+            .hint("correct the command, use a cluster of the run's own, or add --skip procedures.printed"));
+        }
+    }
+    Ok(())
 }
 
 /// Every object that the run may apply, once: those of the overlay, of the release before it, and of migration steps.

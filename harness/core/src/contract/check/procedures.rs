@@ -15,10 +15,9 @@ fn commands(findings: &mut Findings<'_>, procedure: &Procedure) {
     if procedure.commands.is_empty() {
         findings.add(&procedure.says, "the procedure has no commands");
     }
-    let run = procedure.commands.iter().filter(|command| !procedure.is_node_restart(command));
-    for command in run.chain(&procedure.shown_by) {
-        if let Err(why) = procedure.arguments(command, |_| "x".to_owned()) {
-            let hint = "remove it, or declare its placeholders under `values`";
+    for command in procedure.printed() {
+        if let Err(why) = procedure.command(command, |_| "x".to_owned()) {
+            let hint = "correct or remove it; placeholders are declared under `values`";
             findings.add_hinted(command, format!("this command cannot be run: {why}"), hint);
         }
     }
@@ -101,6 +100,10 @@ procedures:
             ("{says: s, commands: [kubectl get pods], expect: {rolled-out: [web]}, promise: p}", None),
             ("{says: s, commands: [kubectl drain <n>], values: {<n>: node}, expect: drained, promise: p}", None),
             ("{says: s, commands: [], expect: {rolled-out: [web]}, promise: p}", Some("no commands")),
+            (
+                "{says: s, commands: [kubectl --context a get pods], expect: {reloaded: web}, promise: p}",
+                Some("chooses"),
+            ),
             ("{says: s, commands: [helm list], expect: {rolled-out: [web]}, promise: p}", Some("only program")),
             (
                 "{says: s, commands: [kubectl drain <n>], expect: {rolled-out: [web]}, promise: p}",

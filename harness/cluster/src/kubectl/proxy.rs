@@ -1,0 +1,168 @@
+//! A proxy on loopback between one `kubectl` and the API. It keeps the cluster's credentials: `kubectl` gets a token that
+//! is good for this proxy alone.
+
+use super::scope::{Decision, Scope};
+use crate::access::{Access, RUN_LABEL, error_message};
+use crate::tls;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use http::{Request, Response, StatusCode, header};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::upgrade::OnUpgrade;
+use hyper_util::rt::TokioIo;
+use kube::client::Body;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use serde_json::{Value, json};
+use std::sync::{Arc, OnceLock};
+use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsAcceptor;
+
+const HOST: &str = "127.0.0.1";
+
+pub struct Proxy<'a> {
+    access: &'a Access,
+    run: &'a str,
+    /// `None` on a cluster of the run's own, where every request is allowed.
+    scope: Option<Scope>,
+    listener: TcpListener,
+    /// `kubectl` sends a token only over TLS.
+    tls: TlsAcceptor,
+    certificate: String,
+    token: String,
+    refused: OnceLock<String>,
+}
+
+impl<'a> Proxy<'a> {
+    /// # Errors
+    /// There is no free port, or no certificate could be made.
+    pub async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
+        let doing = || "cannot start the proxy for kubectl";
+        let pair = tls::self_signed(HOST)?;
+        let public = CertificateDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
+        let private = PrivateKeyDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
+        let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let config = config.with_safe_default_protocol_versions().with_context(doing)?;
+        let config = config.with_no_client_auth().with_single_cert(vec![public], private).with_context(doing)?;
+        Ok(Self {
+            access,
+            run,
+            scope,
+            listener: TcpListener::bind((HOST, 0)).await.with_context(doing)?,
+            tls: Arc::new(config).into(),
+            certificate: pair.split_inclusive("-----END CERTIFICATE-----").take(1).collect(),
+            token: format!("{:032x}", rand::random::<u128>()),
+            refused: OnceLock::new(),
+        })
+    }
+
+    /// The kubeconfig for this proxy.
+    ///
+    /// # Errors
+    /// Its port is not known.
+    pub fn kubeconfig(&self) -> std::io::Result<Value> {
+        let server = format!("https://{}", self.listener.local_addr()?);
+        let cluster = json!({"server": server, "certificate-authority-data": BASE64.encode(&self.certificate)});
+        Ok(json!({
+            "apiVersion": "v1", "kind": "Config", "current-context": "run",
+            "clusters": [{"name": "run", "cluster": cluster}],
+            "users": [{"name": "run", "user": {"token": self.token}}],
+            "contexts": [{"name": "run", "context": {"cluster": "run", "user": "run"}}],
+        }))
+    }
+
+    /// The method and path of the first request that was outside of the scope.
+    pub fn refused(&self) -> Option<&str> {
+        self.refused.get().map(String::as_str)
+    }
+
+    /// Serves until it is dropped, or returns why it cannot accept a connection.
+    pub async fn serve(&self) -> std::io::Error {
+        let mut connections = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                accepted = self.listener.accept() => match accepted {
+                    Ok((stream, _)) => connections.push(self.serve_connection(stream)),
+                    Err(error) => return error,
+                },
+                Some(()) = connections.next() => {}
+            }
+        }
+    }
+
+    /// `kubectl` reports a connection that breaks.
+    async fn serve_connection(&self, stream: TcpStream) {
+        let Ok(stream) = self.tls.accept(stream).await else { return };
+        let service = hyper::service::service_fn(|request| self.answer(request));
+        let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).with_upgrades().await;
+    }
+
+    async fn answer(&self, request: Request<Incoming>) -> Result<Response<Body>, hyper::Error> {
+        let token = request.headers().get(header::AUTHORIZATION);
+        if token.is_none_or(|token| *token != format!("Bearer {}", self.token)) {
+            return Ok(failure(StatusCode::UNAUTHORIZED, "wrong token"));
+        }
+        let answer = match self.allows(&request).await {
+            Ok(true) => self.forward(request).await?,
+            Ok(false) => {
+                self.refused.get_or_init(|| format!("{} {}", request.method(), request.uri().path()));
+                Ok(failure(StatusCode::FORBIDDEN, "this is outside of the run"))
+            }
+            Err(error) => Err(error),
+        };
+        Ok(answer.unwrap_or_else(|error| match error {
+            kube::Error::Api(status) if status.code == 404 => failure(StatusCode::NOT_FOUND, &status.message),
+            error => failure(StatusCode::BAD_GATEWAY, &error_message(&error)),
+        }))
+    }
+
+    async fn allows(&self, request: &Request<Incoming>) -> Result<bool, kube::Error> {
+        let path = request.uri().path();
+        match self.scope.as_ref().map_or(Decision::Allow, |scope| scope.decide(request.method(), path)) {
+            Decision::Allow => Ok(true),
+            Decision::Refuse => Ok(false),
+            Decision::AllowIfOwned => {
+                let get = Request::get(path).body(vec![]).map_err(kube::Error::HttpError)?;
+                let object: Value = self.access.client.request(get).await?;
+                Ok(object["metadata"]["labels"][RUN_LABEL] == self.run)
+            }
+        }
+    }
+
+    async fn forward(
+        &self,
+        mut request: Request<Incoming>,
+    ) -> Result<Result<Response<Body>, kube::Error>, hyper::Error> {
+        let from_kubectl = hyper::upgrade::on(&mut request);
+        let (mut head, body) = request.into_parts();
+        for name in [header::AUTHORIZATION, header::HOST] {
+            head.headers.remove(name);
+        }
+        let request = Request::from_parts(head, Body::from(body.collect().await?.to_bytes()));
+        Ok(self.access.client.send(request).await.map(|mut response| {
+            if response.status() == StatusCode::SWITCHING_PROTOCOLS {
+                tokio::spawn(join(from_kubectl, hyper::upgrade::on(&mut response)));
+            }
+            response
+        }))
+    }
+}
+
+/// Copies the streams of `exec` in both directions until both ends have closed.
+async fn join(kubectl: OnUpgrade, api: OnUpgrade) {
+    if let Ok((kubectl, api)) = tokio::try_join!(kubectl, api) {
+        let _ = tokio::io::copy_bidirectional(&mut TokioIo::new(kubectl), &mut TokioIo::new(api)).await;
+    }
+}
+
+fn failure(status: StatusCode, message: &str) -> Response<Body> {
+    let mut response = Response::new(Body::from(message.as_bytes().to_vec()));
+    *response.status_mut() = status;
+    response
+}
