@@ -108,6 +108,23 @@ fn a_provider_that_cannot_be_used_says_why() {
     refused(&existing, &["--parallel must be 1 with --cluster kubeconfig"]);
 }
 
+#[test]
+fn an_option_that_would_have_no_effect_is_refused() {
+    let existing = ["run", "--cluster", "kubeconfig", "--context", "prod"];
+    for (arguments, says) in [
+        (vec!["run", "--kubernetes", "1.31"], "--kubernetes requires --cluster kind"),
+        (vec!["run", "--agent-image", "a"], "--agent-image requires --cluster kind or kubeconfig"),
+        (vec!["run", "--cluster", "kind", "--ideal"], "--ideal requires --cluster embedded"),
+        ([&existing[..], &["--nodes", "2"]].concat(), "--nodes requires --cluster embedded or kind"),
+        (vec!["clean", "--kubeconfig", "file"], "--kubeconfig requires --cluster kubeconfig"),
+        (vec!["run", "--from", "base", "--smoke"], "--from has no effect"),
+        (vec!["run", "--exact"], "--exact requires --only or --skip"),
+        (vec!["run", "--level", "1%"], "--baseline"),
+    ] {
+        refused(&arguments, &[says]);
+    }
+}
+
 /// Clients hang: the kernel completes the connection, but it is never accepted.
 #[test]
 fn a_silent_api_server_is_reported_within_ten_seconds() {

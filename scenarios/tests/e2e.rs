@@ -433,7 +433,7 @@ fn rerun_command(system: &str, overlay: &str, mutant: Option<&Path>) -> RerunCom
     let last = |path: &Path| path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
     let mutant = mutant.map(|path| format!(" --mutant {}/{}", path.parent().map_or(String::new(), last), last(path)));
     let command = format!("gauntlet run {system} --overlay {overlay}{}", mutant.unwrap_or_default());
-    RerunCommand { command, selection: String::new() }
+    RerunCommand { command, ..RerunCommand::default() }
 }
 
 /// Unique among runs of this process and of others.

@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-/// The image of the agent itself.
-pub const AGENT_IMAGE: &str = "gauntlet/agent:latest";
+/// The agent's image on clusters to which the run itself supplies it. No registry can have this name (RFC 2606).
+pub const AGENT_IMAGE: &str = "gauntlet.invalid/gauntlet/agent:latest";
 
 /// The path of this program in containers that run it.
 pub const PROGRAM: &str = "/gauntlet";

@@ -137,6 +137,7 @@ mod tests {
     fn the_command_that_repeats_a_run_can_be_read_whatever_a_secret_holds() {
         let contract = Contract::parse("c", include_str!("../../../scenarios/systems/cordum/system.yaml")).unwrap();
         let rerun = RerunCommand {
+            previous: String::new(),
             command: "gauntlet run ./giraffe-demo --overlay production --cluster embedded --mutant redis.failover/no-replicas".into(),
             selection: "--only redis.failover".into(),
         };

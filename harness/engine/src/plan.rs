@@ -3,6 +3,7 @@
 use crate::scenario::Scenario;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Seed, Selection, suggest};
 use std::collections::BTreeSet;
@@ -20,6 +21,11 @@ impl Planned {
     pub fn name(&self) -> String {
         let name = self.scenario.info().name;
         if self.repetition == 1 { name.to_owned() } else { format!("{name}#{}", self.repetition) }
+    }
+
+    /// Whether it deploys the release that `--from` names first.
+    pub fn starts_from_previous_release(&self) -> bool {
+        self.scenario.info().cluster == ClusterNeed::PreviousRelease
     }
 
     /// The seed of this repetition. A single-repetition run with that seed makes the same choices.

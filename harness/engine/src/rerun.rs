@@ -14,6 +14,8 @@ const ADDED: [&str; 5] = ["--expect-digest system=", ",overlay=", "--seed", "--e
 pub struct RerunCommand {
     /// The part common to all scenarios: `gauntlet run shop …`, without a seed.
     pub command: String,
+    /// The option that names the previous release, after a space; or nothing.
+    pub previous: String,
     /// The options that select scenarios and repetitions.
     pub selection: String,
 }
@@ -21,19 +23,22 @@ pub struct RerunCommand {
 impl RerunCommand {
     /// Repeats the whole run.
     pub fn run(&self, seed: Seed) -> String {
-        format!("{} --seed {seed} {}", self.command, self.selection).trim_end().to_owned()
+        format!("{}{} --seed {seed} {}", self.command, self.previous, self.selection).trim_end().to_owned()
     }
 
     /// Repeats one scenario as it was in its repetition, by itself.
     pub fn scenario(&self, planned: &Planned, seed: Seed) -> String {
         let name = planned.scenario.info().name;
-        format!("{} --seed {} --exact --only {name}", self.command, planned.repetition_seed(seed))
+        let previous = if planned.starts_from_previous_release() { self.previous.as_str() } else { "" };
+        format!("{}{previous} --seed {} --exact --only {name}", self.command, planned.repetition_seed(seed))
     }
 
     /// The options and their name values, which are never redacted even if a Secret contains them.
     pub(crate) fn names(&self) -> Vec<String> {
-        let words: Vec<&str> =
-            [&self.command, &self.selection].into_iter().flat_map(|part| part.split_whitespace()).collect();
+        let words: Vec<&str> = [&self.command, &self.previous, &self.selection]
+            .into_iter()
+            .flat_map(|part| part.split_whitespace())
+            .collect();
         let deployment = words.get(..3).map(|beginning| beginning.join(" "));
         let options = words.iter().filter(|word| word.starts_with("--"));
         let given = words.windows(2).filter(|pair| NAMING.contains(&pair[0])).map(|pair| &pair[1]);

@@ -18,7 +18,12 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
     };
     let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
     let mut recipes = vec![
-        ImageRecipe { is_on_nodes: true, ..agent(without_tag(AGENT_IMAGE)) },
+        // In any registry, so that `--agent-image` can name it where an embedded cluster is used by its kubeconfig.
+        ImageRecipe {
+            images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
+            is_on_nodes: true,
+            ..agent(without_tag(AGENT_IMAGE))
+        },
         // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own folder, because
         // the host's folders are mounted read-only.
         ImageRecipe {

@@ -102,6 +102,8 @@ pub enum Command {
     /// Start, stop and list clusters
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Build the image of Gauntlet's agent with Docker, for runs on an existing cluster
+    AgentImage(AgentImageArgs),
     /// Remove clusters, objects and faults left behind by runs that were killed
     Clean(ClusterArgs),
     /// Check this machine for missing programs and settings
@@ -129,7 +131,7 @@ pub struct InitArgs {
     pub manifests: Option<PathBuf>,
 
     /// Confirm all promises of a proposed contract, after you have read it
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["values", "name", "force"])]
     pub accept: bool,
 
     /// Values file for a Helm chart (can be repeated; the last one wins)
@@ -192,6 +194,17 @@ Examples:
   gauntlet init deploy/overlays/production
   gauntlet init rendered.yaml --into qualification --name shop
   gauntlet init --accept qualification";
+
+#[derive(Debug, Args)]
+pub struct AgentImageArgs {
+    /// Name and tag of the image, in a registry that the cluster pulls from
+    #[arg(value_name = "IMAGE")]
+    pub name: String,
+
+    /// Image from which its libraries are taken (default: that of this machine's distribution)
+    #[arg(long, value_name = "IMAGE")]
+    pub agent_base: Option<String>,
+}
 
 #[derive(Debug, Args)]
 pub struct SystemArgs {

@@ -139,9 +139,9 @@ pub struct RunArgs {
     #[arg(long, value_parser = |text: &str| super::whole::<u32>(text, 0, 30), value_name = "SECONDS", hide_short_help = true, help_heading = EMBEDDED)]
     pub dns_ttl: Option<u32>,
 
-    /// Image of Gauntlet's agent, which runs clients and stand-ins (default: gauntlet/agent:latest with --cluster kubeconfig;
-    /// built from this program with --cluster kind)
-    #[arg(long, value_name = "IMAGE", hide_short_help = true, help_heading = CLUSTER)]
+    /// Image of Gauntlet's agent, which runs clients and stand-ins. Required with --cluster kubeconfig: `gauntlet agent-image`
+    /// builds it. With --cluster kind it is built from this program by default
+    #[arg(long, conflicts_with = "agent_base", value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "IMAGE", hide_short_help = true, help_heading = CLUSTER)]
     pub agent_image: Option<String>,
 
     /// Do not install missing programs; print the command that would
@@ -181,7 +181,7 @@ pub struct RunArgs {
     pub fail_on_regression: bool,
 
     /// Significance level: the probability of a false alarm over all metrics together
-    #[arg(long, default_value = "5%", value_parser = crate::commands::level, value_name = "SHARE", hide_short_help = true, help_heading = REPORTS)]
+    #[arg(long, requires = "baseline", default_value = "5%", value_parser = crate::commands::level, value_name = "SHARE", hide_short_help = true, help_heading = REPORTS)]
     pub level: Level,
 }
 

@@ -9,7 +9,7 @@ use gauntlet_core::{Error, ExitCode};
 /// # Errors
 /// The cluster cannot be reached, or the user did not confirm. Cleanup failures are printed and set the exit code.
 pub async fn clean(arguments: &ClusterArgs) -> Result<ExitCode, Error> {
-    let details = Details { node_faults: true, ..Details::default() };
+    let details = Details { node_faults: arguments.context.is_some(), ..Details::default() };
     let cleaned = providers::choose(arguments, &details)?.clean(arguments.yes).await?;
     cleaned.done.iter().for_each(say);
     cleaned.elsewhere.iter().for_each(|run| say(format!("{run}: clean up there with --cluster")));

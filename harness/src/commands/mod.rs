@@ -1,5 +1,6 @@
 //! One module per subcommand.
 
+mod agent_image;
 mod audit;
 mod baseline;
 mod check;
@@ -33,6 +34,7 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::Lint(arguments) => lint::lint(&arguments).await,
         Command::List(arguments) => list::list(&arguments),
         Command::Cluster(command) => cluster::cluster(command).await,
+        Command::AgentImage(arguments) => agent_image::build(&arguments).await,
         Command::Clean(arguments) => clean::clean(&arguments).await,
         Command::Doctor(arguments) => doctor::doctor(&arguments).await,
         Command::Audit(arguments) => audit::audit(&arguments).await,

@@ -9,7 +9,8 @@ use std::path::Path;
 ///
 /// `overlay` is the one that was deployed, where the deployment has a contract.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
-    RerunCommand { command: command(arguments, overlay), selection: selection(arguments) }
+    let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
+    RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments) }
 }
 
 /// The options that affect how a scenario runs and which diagnostics are collected.
@@ -22,7 +23,6 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     }
     words.options("--values", arguments.values.iter().map(|file| file.display()));
     words.options("--namespace", &arguments.namespace);
-    words.options("--from", &arguments.from);
     words.options("--overlay", overlay);
     words.options("--accept", &arguments.accept);
     words.options("--disable", &arguments.disable);
@@ -132,6 +132,15 @@ mod tests {
         let command = rerun_command(&given, None).run(Seed(7));
         assert!(command.starts_with("gauntlet run './my deploy' --cluster embedded"), "{command}");
         assert!(command.ends_with("--seed 7 --only deployment"), "{command}");
+    }
+
+    #[test]
+    fn only_an_upgrade_is_rerun_with_the_previous_release() {
+        let given = arguments("gauntlet run new --from old --only release.upgrade,pod.kill");
+        for planned in planned(&given).unwrap() {
+            let command = rerun_command(&given, None).scenario(&planned, Seed(7));
+            assert_eq!(command.contains("--from old"), command.ends_with("release.upgrade"), "{command}");
+        }
     }
 
     #[test]

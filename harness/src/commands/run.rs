@@ -49,6 +49,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         planned.iter().filter(applies).for_each(|planned| say(format!("{}: test", planned.name())));
         return Ok(ExitCode::Passed);
     }
+    check_selection(&arguments, &planned)?;
     let details = Details {
         agent_image: arguments.agent_image.as_deref(),
         node_faults: arguments.allow_node_faults,
@@ -56,6 +57,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         host_access: arguments.allow_host_access,
         ideal: arguments.ideal,
         dns_ttl: arguments.dns_ttl,
+        nodes: arguments.nodes,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
     let baseline = arguments.baseline.as_ref();
@@ -119,6 +121,18 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         state_dir: gauntlet_provider_embedded::default_state_dir(),
     };
     engine_run(options, vec![Box::new(reporters)], interrupted).await
+}
+
+/// Refuses options that would have no effect on the selected scenarios.
+fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error> {
+    if arguments.exact && arguments.only.is_empty() && arguments.skip.is_empty() {
+        return Err(Error::input("--exact requires --only or --skip"));
+    }
+    if arguments.from.is_some() && !planned.iter().any(Planned::starts_from_previous_release) {
+        return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
+            .hint("leave it out, or select release.upgrade"));
+    }
+    Ok(())
 }
 
 /// Without a contract and without `--only`, leaves out long scenarios and notes that in the reports.

@@ -94,8 +94,8 @@ pub fn image_load_failures_are_reported_and_nothing_is_left() {
     for (step, of) in [
         // The user's archives, which are loaded first, and those exported from the engine.
         ("kind load image-archive more.tar", ""),
-        ("kind load image-archive /", "cannot load gauntlet/agent:"),
-        ("docker image save", "cannot load gauntlet/agent:"),
+        ("kind load image-archive /", "cannot load gauntlet.invalid/gauntlet/agent:"),
+        ("docker image save", "cannot load gauntlet.invalid/gauntlet/agent:"),
     ] {
         let machine = Machine::new(&cluster.kubeconfig);
         std::fs::write(machine.place.path("more.tar"), "more").unwrap();

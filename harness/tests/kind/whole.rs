@@ -24,13 +24,13 @@ pub fn a_whole_run_creates_loads_and_deletes() {
         found.unwrap_or_else(|| panic!("`{beginning}` was not called:\n{}", calls.join("\n")))
     };
     let steps = [
-        "docker build --tag gauntlet/agent:",
+        "docker build --tag gauntlet.invalid/gauntlet/agent:",
         "kind create cluster --name gauntlet-",
         &format!("kind load image-archive {archive} --name gauntlet-"),
         "loaded more",
         // For a multi-platform image, the engine may have the content of only one platform.
         "docker image save --platform linux/amd64 --output",
-        "loaded gauntlet/agent:",
+        "loaded gauntlet.invalid/gauntlet/agent:",
         "loaded redis:7.2",
         "kind delete cluster --name gauntlet-",
         "docker image rm --force",

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use std::io::Write;
 use std::process::Command;
 
-const CLUSTER: &str = "elsewhere";
+pub const CLUSTER: &str = "elsewhere";
 
 /// A cluster that is deleted on drop.
 pub struct Elsewhere {
@@ -32,7 +32,9 @@ impl Elsewhere {
 
     fn gauntlet_by(&self, kubeconfig: &str, command: &str, more: &[&str]) -> Command {
         let which = ["--cluster", "kubeconfig", "--context", CLUSTER, "--kubeconfig", kubeconfig];
-        let arguments: Vec<&str> = [command].into_iter().chain(which).chain(more.iter().copied()).collect();
+        let image: &[&str] =
+            if command == "run" { &["--agent-image", "registry.example/gauntlet-agent:1"] } else { &[] };
+        let arguments: Vec<&str> = [&[command][..], &which, image, more].concat();
         let mut command = self.place.command(&arguments);
         command.stdin(std::process::Stdio::null());
         command

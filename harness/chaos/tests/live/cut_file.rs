@@ -27,7 +27,7 @@ pub async fn abandoned(fault_context: &FaultContext) -> Outcome {
     let claim = Claim {
         namespace: NAMESPACE.into(),
         claim: "data".into(),
-        image: "gauntlet/agent:latest".into(),
+        image: "gauntlet.invalid/gauntlet/agent:latest".into(),
         run: RUN.into(),
         security: agent_pod::security(),
     };

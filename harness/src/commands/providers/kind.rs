@@ -4,6 +4,7 @@ use super::{CommandLineProvider, Details, PreparedRun, orphans};
 use crate::cli::KindArgs;
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
+use gauntlet_cluster::images::{AGENT_IMAGE, without_tag};
 use gauntlet_cluster::provider::kind::load::Agent;
 use gauntlet_cluster::provider::kind::topology::{NodeImage, Topology};
 use gauntlet_cluster::provider::kind::{Kind, base};
@@ -55,7 +56,7 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
         Some(image) => Agent::Given(image.to_owned()),
         // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
         None => Agent::Built {
-            name: format!("gauntlet/agent:{}", uuid::Uuid::new_v4().simple()),
+            name: format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple()),
             base: arguments.agent_base.clone().unwrap_or_else(base::of_this_machine),
         },
     };
@@ -65,6 +66,10 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
         (None, None) => NodeImage::Default,
     };
     let topology = Topology::choose(arguments.kind_config.as_deref(), image)?;
+    if details.nodes.is_some() && !topology.scales {
+        return Err(Error::input("--nodes has no effect: the file of --kind-config lists the nodes")
+            .hint("leave it out, or change that file"));
+    }
     let mut kind = Kind::new(default_state_dir(), topology, agent, arguments.image_archive.clone());
     if let Some(within) = arguments.ready_within {
         kind.ready_within = within.0;

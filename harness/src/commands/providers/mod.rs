@@ -55,6 +55,8 @@ pub struct Details<'a> {
     pub ideal: bool,
     /// How many seconds the DNS of an embedded cluster caches an answer.
     pub dns_ttl: Option<u32>,
+    /// The number of worker nodes.
+    pub nodes: Option<u8>,
 }
 
 const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
@@ -69,13 +71,9 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
         let error = Error::input(format!("unknown cluster provider `{name}`"));
         return Err(suggest::sentence(name, NAMES).into_iter().fold(error, Error::hint));
     }
-    if name == "kubeconfig" {
-        return Ok(Arc::new(kubeconfig::from_arguments(arguments, details)?));
-    }
-    if arguments.context.is_some() {
-        return Err(Error::input("--context requires --cluster kubeconfig"));
-    }
+    check_options(arguments, details)?;
     Ok(match name {
+        "kubeconfig" => Arc::new(kubeconfig::from_arguments(arguments, details)?),
         "kind" => Arc::new(kind(details)?),
         _ => Arc::new(Embedded {
             host_access: details.host_access,
@@ -84,4 +82,35 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
             ..Embedded::default()
         }),
     })
+}
+
+/// Refuses options that would have no effect with the chosen provider.
+fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), Error> {
+    let none = KindArgs::default();
+    let kind = details.kind.unwrap_or(&none);
+    let options: [(&str, bool, &[&str]); 14] = [
+        ("--context", arguments.context.is_some(), &["kubeconfig"]),
+        ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
+        ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
+        ("--agent-image", details.agent_image.is_some(), &["kind", "kubeconfig"]),
+        ("--nodes", details.nodes.is_some(), &["embedded", "kind"]),
+        ("--allow-host-access", details.host_access, &["embedded"]),
+        ("--ideal", details.ideal, &["embedded"]),
+        ("--dns-ttl", details.dns_ttl.is_some(), &["embedded"]),
+        ("--kind-config", kind.kind_config.is_some(), &["kind"]),
+        ("--kubernetes", kind.kubernetes.is_some(), &["kind"]),
+        ("--node-image", kind.node_image.is_some(), &["kind"]),
+        ("--image-archive", !kind.image_archive.is_empty(), &["kind"]),
+        ("--agent-base", kind.agent_base.is_some(), &["kind"]),
+        ("--ready-within", kind.ready_within.is_some(), &["kind"]),
+    ];
+    let chosen = arguments.cluster.as_str();
+    match options.iter().find(|(_, is_given, providers)| *is_given && !providers.contains(&chosen)) {
+        Some((option, _, providers)) => {
+            Err(Error::input(format!("{option} requires --cluster {}", providers.join(" or "))).hint(format!(
+                "it would have no effect with --cluster {chosen}: leave it out, or choose that provider"
+            )))
+        }
+        None => Ok(()),
+    }
 }

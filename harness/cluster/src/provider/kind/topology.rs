@@ -51,7 +51,7 @@ pub struct Topology {
     /// kind's own configuration.
     config: Value,
     /// Whether the run decides the number of worker nodes.
-    scales: bool,
+    pub scales: bool,
     /// The oldest kind that will do.
     pub oldest_kind: Version,
 }
