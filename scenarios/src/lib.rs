@@ -50,6 +50,7 @@ pub mod security;
 pub mod sse;
 pub mod steps;
 pub mod troubleshooting;
+mod unimplemented;
 mod untested;
 pub mod volumes;
 pub mod worker;

@@ -200,6 +200,10 @@ pub enum Finding {
     InManifest {
         mistake: Box<MistakeKind>,
     },
+    /// A promise is about a component that the deployment does not have.
+    NotDeployed {
+        component: crate::inapplicable::Component,
+    },
     /// Mistakes in several manifests, by object or by host.
     InManifests {
         mistakes: BTreeMap<String, Vec<MistakeKind>>,

@@ -117,6 +117,10 @@ pub enum Component {
     Ingress,
     /// An Ingress that leads to a Service of the deployment.
     IngressToService,
+    /// The Argo Rollout that the contract names.
+    Rollout,
+    /// The Secret with the certificate that the contract names, or a request to issue it.
+    Certificate,
     Quorum,
     /// A store that has to write to disk.
     DurableStore,

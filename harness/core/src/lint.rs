@@ -144,6 +144,13 @@ pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     all
 }
 
+/// The ports of Services to which the manifests' NetworkPolicies admit no client.
+pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
+    let lint = Lint::of(manifests);
+    let of = |service: &'a Manifest| lint.closed_ports(service).into_iter().map(move |port| (service, port));
+    manifests.of_kind("Service").flat_map(of).collect()
+}
+
 /// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
 pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, MistakeKind)> {
     let lint = Lint::of(manifests);

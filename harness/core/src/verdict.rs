@@ -323,7 +323,9 @@ impl Observations {
                 Finding::Message { text } => {
                     others.insert(text.clone());
                 }
-                _ => stand_ins = true,
+                _ => {
+                    others.insert(format!("{} was not judged", result.check.id));
+                }
             }
         }
         SkipReason::NotJudged { stand_ins, jobs, reasons, others }

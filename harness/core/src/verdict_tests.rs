@@ -136,11 +136,12 @@ fn not_judged_checks_do_not_affect_the_verdict() {
 fn skip_reason_separates_running_jobs_stand_ins_and_other_reasons() {
     let running = || Finding::not_observed(NotObserved::JobRuns { job: "loop".to_owned(), us: 1 });
     let result = |finding| Check::new("a", "b", "p").not_judged(finding);
+    let stand_in = || result(Finding::not_observed(NotObserved::JobWithStandIn { job: "a".to_owned() }));
     let one_node = || result(Finding::not_observed(NotObserved::OneNode));
     for (checks, stand_ins, jobs, reasons) in [
         (vec![result(running())], false, &["loop"][..], &[][..]),
-        (vec![result(Finding::AsExpected)], true, &[], &[]),
-        (vec![result(running()), result(Finding::AsExpected)], true, &["loop"], &[]),
+        (vec![stand_in()], true, &[], &[]),
+        (vec![result(running()), stand_in()], true, &["loop"], &[]),
         (vec![one_node(), one_node()], false, &[], &[NotObserved::OneNode]),
     ] {
         let (jobs, reasons) = (jobs.iter().map(|it: &&str| (*it).to_owned()).collect(), reasons.to_vec());

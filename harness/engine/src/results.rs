@@ -11,9 +11,9 @@ use gauntlet_core::contract::accepted;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::Event;
 use gauntlet_core::finding::NotObserved;
-use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::matrix::Matrix;
-use gauntlet_core::{Capability, Check, CheckResult, Finding, Metric, Outcome, Subject, names};
+use gauntlet_core::{Capability, Check, CheckResult, Finding, Metric, Outcome, Situation, Subject, names};
 use std::time::Duration;
 
 impl ScenarioContext {
@@ -76,6 +76,11 @@ impl ScenarioContext {
     /// Skips the scenario because the running deployment turned out to have nothing for it to test.
     pub fn inapplicable(&self, cause: Inapplicable) {
         self.observe(|observations| observations.inapplicable = Some(cause));
+    }
+
+    /// Breaks a promise because the deployment lacks what it is about: a defect must not switch off its own test.
+    pub fn record_absent(&self, check: Check, component: Component) {
+        self.record(check.when(Situation::NoFault).broken(Finding::NotDeployed { component }));
     }
 
     /// Runs a checker on an input and records the results. The input is saved for a recheck.

@@ -237,6 +237,20 @@ impl RunModel {
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).map(text::remark::remark));
         caveats.extend(self.not_judged().into_iter().map(|why| format!("not judged: {why}")));
+        if self.has_cluster() {
+            caveats.extend(self.substitutes(header));
+        }
+        caveats
+    }
+
+    /// Whether a cluster was started. Otherwise nothing ran, and no stand-in either.
+    pub fn has_cluster(&self) -> bool {
+        self.kubernetes.is_some()
+    }
+
+    /// What ran in place of the deployment's images.
+    fn substitutes(&self, header: &RunHeader) -> Vec<String> {
+        let mut caveats = Vec::new();
         if header.is_of_manifests_only() {
             let images: Vec<String> = header.stand_ins.keys().cloned().collect();
             caveats.push(format!(
@@ -246,7 +260,7 @@ impl RunModel {
         } else if !header.stand_ins.is_empty() {
             let list: Vec<String> = header.stand_ins.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
             // Stand-ins that a contract names run on every cluster.
-            let way = if all == 0 { "; --cluster kind runs them" } else { "" };
+            let way = if header.of_contract().next().is_none() { "; --cluster kind runs them" } else { "" };
             caveats.push(format!("the real programs of these images were not run{way}: {}", list.join("; ")));
         }
         if !self.other_releases.is_empty() {

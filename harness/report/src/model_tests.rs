@@ -103,9 +103,15 @@ pub(crate) fn unconfirmed_events() -> Vec<Event> {
     seen.checks = seen.checks.into_iter().map(CheckResult::unconfirmed).collect();
     vec![
         Event::RunStarted(header),
+        cluster_ready(),
         finished("a", seen.judge(), seen),
         Event::RunFinished { exit: ExitCode::Inconclusive, took_ms: 1 },
     ]
+}
+
+fn cluster_ready() -> Event {
+    let [cluster, provider, kubernetes] = ["c", "embedded", "v1.36.0"].map(str::to_owned);
+    Event::ClusterReady { cluster, provider, kubernetes, nodes: vec![], found: BTreeMap::new() }
 }
 
 #[test]
@@ -155,7 +161,7 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
         vec![Remark::IncompleteManifests { secrets: vec![], undefined: [("Certificate".to_owned(), 1)].into() }];
     let header = RunHeader { stand_ins, remarks, ..header };
     let held = observations(Outcome::Held);
-    let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
+    let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
     let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
     for report in
@@ -178,7 +184,9 @@ fn kind_is_suggested_only_without_a_contract() {
         (header.promises.clone(), "the real programs of these images were not run: shop/web: a stand-in"),
     ] {
         let header = RunHeader { stand_ins: stand_ins.clone(), has_real_programs: true, promises, ..header.clone() };
-        let run = RunModel::of(&[Record::new(0, Event::RunStarted(header))]);
+        let mut run = RunModel::of(&[Record::new(0, Event::RunStarted(header))]);
+        assert_eq!(run.caveats(), [""; 0], "nothing has run without a cluster");
+        run.add(&Record::new(0, cluster_ready()));
         assert!(matches!(&run.caveats()[..], [one] if one.starts_with(expected)), "{expected}: {:?}", run.caveats());
     }
 }
@@ -261,7 +269,7 @@ fn programs_of_another_release_are_in_every_report() {
     const SAYS: &str = "7.0.15 for redis:7.2";
     let held = observations(Outcome::Held);
     let images = [("redis:7.2".to_owned(), "7.0.15".to_owned())].into();
-    let events = [header(&["a"]), Event::OtherReleases { images }, finished("a", held.judge(), held)];
+    let events = [header(&["a"]), cluster_ready(), Event::OtherReleases { images }, finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
     let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
     for report in

@@ -2,7 +2,7 @@
 //! reached by a context of its kubeconfig.
 
 use crate::support;
-use crate::support::elsewhere::Elsewhere;
+use crate::support::elsewhere::{CLUSTER, Elsewhere};
 use live_test::ordinary_user::OrdinaryUser;
 use std::process::Command;
 
@@ -42,6 +42,16 @@ pub fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up() {
     assert!(skipped.stdout.contains("do not support hold-container"), "{}", skipped.stdout);
     assert_eq!(cluster.names("namespaces"), namespaces, "the run left a namespace");
     assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
+}
+
+pub fn without_an_image_for_the_agent_nothing_is_created() {
+    let cluster = Elsewhere::start();
+    let namespaces = cluster.names("namespaces");
+    let which = ["--cluster", "kubeconfig", "--context", CLUSTER, "--kubeconfig", &cluster.kubeconfig];
+    let refused = cluster.place.gauntlet(&[&["run", "guestbook", "--yes"], &which[..]].concat());
+    assert_eq!(refused.code, 2, "{}{}", refused.stdout, refused.stderr);
+    assert!(refused.stderr.contains("gauntlet agent-image REGISTRY/"), "{}", refused.stderr);
+    assert_eq!(cluster.names("namespaces"), namespaces);
 }
 
 pub fn orphans_of_a_killed_run_are_found_by_label() {

@@ -7,12 +7,14 @@ mod machine;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod claims;
 mod diagnostics_secrets;
 mod existing_cluster;
 mod init;
 mod manifests;
 mod ordinary_user;
 mod outside;
+mod procedures;
 mod remarks;
 mod setup_fails;
 
@@ -20,6 +22,11 @@ live_test::main_of_waiting_tests![
     ordinary_user::an_ordinary_user_gets_the_verdicts_of_demanding_scenarios,
     init::a_broken_unconfirmed_promise_fails_only_once_confirmed,
     existing_cluster::a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up,
+    procedures::commands_are_shown_first_and_keep_to_the_namespaces_of_the_run,
+    claims::a_promise_about_what_is_not_deployed_is_broken,
+    claims::a_port_that_policies_close_is_not_reported_to_answer,
+    claims::no_stand_in_is_reported_to_have_run_without_a_cluster,
+    existing_cluster::without_an_image_for_the_agent_nothing_is_created,
     manifests::an_upgrade_is_judged_against_the_previous_release,
     manifests::a_healthy_deployment_passes_and_generated_secrets_are_reported,
     existing_cluster::the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios,

@@ -3,7 +3,7 @@
 //! allow for them. Then the promised [`thresholds`] are tested.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, targets, timed_out};
+use super::target::{Target, has_autoscaler, record_absent, targets, timed_out};
 use super::{pace, thresholds};
 use futures::future::{join_all, select_all};
 use gauntlet_chaos::load::LoadPods;
@@ -60,6 +60,7 @@ impl Scenario for AutoscalerLoad {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);
+        record_absent(ctx, names::SCALES_OUT);
         if targets.is_empty() {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());

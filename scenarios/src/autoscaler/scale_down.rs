@@ -3,7 +3,7 @@
 //! takes minutes.
 
 use super::replicas::ReplicaHistory;
-use super::target::{Target, has_autoscaler, merged, targets, timed_out};
+use super::target::{Target, has_autoscaler, merged, record_absent, targets, timed_out};
 use crate::workload::{checks, now_us, start_asking};
 use futures::future::try_join_all;
 use gauntlet_chaos::load::{LoadPods, Scaled};
@@ -59,6 +59,7 @@ impl Scenario for AutoscalerScaleDown {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
+        record_absent(ctx, names::SCALES_IN);
         if targets.is_empty() {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());

@@ -150,6 +150,18 @@ impl Target {
     }
 }
 
+/// Breaks the promises about autoscalers that the deployment does not have.
+pub fn record_absent(ctx: &ScenarioContext, name: &str) {
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    let scalers = manifests.iter().filter(|it| it.kind() == "HorizontalPodAutoscaler");
+    let scaled: Vec<&Value> = scalers.map(|it| &it.object["spec"]["scaleTargetRef"]["name"]).collect();
+    for promised in ctx.deployment().autoscalers().filter(|it| scaled.iter().all(|name| **name != it.workload.value)) {
+        let Some(promise) = &promised.promise else { continue };
+        let check = ctx.check(name, promise.as_str()).about(Subject::workload(promised.workload.as_str()));
+        ctx.record_absent(check, Component::Autoscaler);
+    }
+}
+
 /// Whether a deployment has something for scenarios of autoscalers.
 pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), Inapplicable> {
     deployment.autoscalers().next().map(drop).ok_or(Inapplicable::NotDeployed { component: Component::Autoscaler })

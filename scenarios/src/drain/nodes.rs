@@ -27,7 +27,7 @@ impl Scenario for DrainNodes {
     fn info(&self) -> Info {
         Info {
             name: "drain.nodes",
-            summary: "every node is drained in turn: drains complete, Services with several replicas answer, no data is lost",
+            summary: "every node is drained in turn: drains complete, Services with several replicas answer",
             needs: &[Capability::DrainNodes],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),

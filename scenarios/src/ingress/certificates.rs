@@ -1,5 +1,6 @@
 //! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host, and whether clients accept what is there. Pure.
 
+use super::table::Owner;
 use gauntlet_core::ingress::{CertificateProblem, IngressMistake};
 use gauntlet_core::manifests::certificate::{entries_naming, first_in};
 use gauntlet_core::manifests::{Manifest, list};
@@ -24,6 +25,13 @@ pub struct Host {
     /// The Secret of its `tls` entry, or else those of all entries: ingress-nginx then looks for a certificate that
     /// covers the host, whichever hosts its entry names.
     pub secrets: Vec<String>,
+}
+
+impl Host {
+    /// The namespace and name of its Ingress.
+    pub fn owner(&self) -> Owner<'_> {
+        (&self.namespace, &self.ingress)
+    }
 }
 
 /// The hosts of all Ingresses that have a Secret.
@@ -57,6 +65,20 @@ fn of_ingress(ingress: &Manifest) -> Vec<Host> {
         }
     };
     names.collect::<BTreeSet<&str>>().into_iter().map(host).collect()
+}
+
+/// Whether the manifests ask a controller to create the Secret of a host: by an annotation of its Ingress, as for
+/// cert-manager, or by a custom resource that names it.
+pub fn is_requested(objects: &[Value], host: &Host, secret: &str) -> bool {
+    let asks = |it: &Manifest| match it.kind() {
+        "Ingress" => {
+            let mut annotations = it.object["metadata"]["annotations"].as_object().into_iter().flatten();
+            it.name() == host.ingress && annotations.any(|(name, _)| name.ends_with("issuer") || name.ends_with("acme"))
+        }
+        "Certificate" => it.object["spec"]["secretName"] == secret,
+        kind => kind.ends_with("Secret") && (it.name() == secret || it.object["spec"]["target"]["name"] == secret),
+    };
+    Manifest::rendered(objects).iter().any(|it| it.namespace() == host.namespace && asks(it))
 }
 
 /// Checks a Secret's `tls.crt` and `tls.key` for a host. If one is missing or they do not match, ingress-nginx serves
@@ -271,5 +293,22 @@ Kfwo/rULCpT7t85fc6xpmivxJ56hRANCAAT2ZuO36cue88gTndGNCEGBqhU0j+F7
         let found: Vec<(&str, bool, String)> =
             found.iter().map(|host| (host.name.as_str(), host.is_named, host.secrets.join(" "))).collect();
         assert_eq!(found, [("a.example", true, "a".to_owned()), ("b.example", false, "a rest".to_owned())]);
+    }
+
+    #[test]
+    fn a_certificate_is_requested_by_an_annotation_or_a_resource_that_names_its_secret() {
+        let (ingress, namespace) = ("web".to_owned(), "shop".to_owned());
+        let host = Host { ingress, namespace, name: "shop.example".to_owned(), is_named: true, secrets: vec![] };
+        for (kind, annotations, spec, expected) in [
+            ("Ingress", json!({}), json!({}), false),
+            ("Ingress", json!({"cert-manager.io/cluster-issuer": "a"}), json!({}), true),
+            ("Certificate", json!({}), json!({"secretName": "tls"}), true),
+            ("Certificate", json!({}), json!({"secretName": "other"}), false),
+            ("ExternalSecret", json!({}), json!({"target": {"name": "tls"}}), true),
+        ] {
+            let metadata = json!({"name": "web", "namespace": "shop", "annotations": annotations});
+            let object = json!({"kind": kind, "metadata": metadata, "spec": spec});
+            assert_eq!(is_requested(&[object], &host, "tls"), expected, "{kind} {spec}");
+        }
     }
 }

@@ -3,6 +3,7 @@
 //! - `routes`: the scenario
 //! - `table`: the routes, from the manifests
 //! - `nginx`: their nginx configuration, with the annotations of ingress-nginx
+//! - `left_out`: the settings that this configuration lacks, and the checks that are not judged because of them
 //! - `proxy`: runs that nginx with the namespace and labels of the cluster's controller
 //! - `traefik`: the same for IngressRoutes, through a Traefik
 //! - `credentials`: those that clients need for a route
@@ -14,6 +15,7 @@ mod affinity;
 mod certificates;
 mod cors;
 mod credentials;
+mod left_out;
 mod nginx;
 mod promises;
 pub(crate) mod proxy;

@@ -4,7 +4,7 @@
 use super::affinity::{self, Visits};
 use super::proxy::Proxy;
 use super::routes::IDLE;
-use super::settings::{as_set, check, has};
+use super::settings::{as_set, check, has, record};
 use super::table::{Annotations, Owner, Route};
 use super::{nginx, redirect, timeouts, tls_versions};
 use gauntlet_core::contract::policy::Ingress;
@@ -36,7 +36,7 @@ impl Promises<'_> {
     pub async fn judge(&self, no_silence: Option<NoSilence>) {
         let results =
             [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions().await];
-        results.into_iter().flatten().for_each(|result| self.ctx.record(result));
+        results.into_iter().flatten().for_each(|result| record(self.ctx, self.ingress, result));
     }
 
     /// The promise is that of the entry of the contract that has one of these annotations.

@@ -16,7 +16,7 @@ use gauntlet_core::ingress::NoSilence;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, Error, Finding, Info, Situation, expectation, names};
+use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -60,6 +60,7 @@ impl Scenario for IngressRoutes {
         let is_judged = traefik::judge(ctx).await?;
         let (outward, mut routes): (Vec<Route>, Vec<Route>) =
             routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
+        record_absent(ctx, &[outward.as_slice(), &routes].concat());
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
             ctx.remark(Remark::RoutesLeadOutside { urls });
@@ -97,15 +98,19 @@ impl Scenario for IngressRoutes {
             let answering = own.iter().copied().filter(|route| !is_silent(&route.url()));
             let answering: Vec<&Route> = answering.collect();
             let check = check(ctx, ingress, names::ROUTES_ANSWER);
-            ctx.record(match undeclared(ctx, &own) {
-                _ if !mistakes.is_empty() || !last_seen.is_empty() => {
-                    check.broken(Finding::SilentRoutes { mistakes, last_seen })
-                }
-                Some(why) => check.not_judged(why),
-                None => check.held(Finding::AsExpected),
-            });
+            settings::record(
+                ctx,
+                ingress,
+                match undeclared(ctx, &own) {
+                    _ if !mistakes.is_empty() || !last_seen.is_empty() => {
+                        check.broken(Finding::SilentRoutes { mistakes, last_seen })
+                    }
+                    Some(why) => check.not_judged(why),
+                    None => check.held(Finding::AsExpected),
+                },
+            );
             if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
-                ctx.record(result);
+                settings::record(ctx, ingress, result);
             }
             let (has_websocket, ()) =
                 tokio::join!(stays_open(ctx, &proxy, ingress, &own), slow_responses(ctx, &proxy, ingress, &answering));
@@ -116,6 +121,17 @@ impl Scenario for IngressRoutes {
             settings::annotations(ctx, &proxy, ingress, &answering, no_silence).await;
         }
         proxy.remove().await
+    }
+}
+
+/// Breaks the promises about Ingresses that have no route.
+fn record_absent(ctx: &ScenarioContext, routes: &[Route]) {
+    let absent = ctx.deployment().ingresses().filter(|entry| routes.iter().all(|it| it.ingress != entry.name.value));
+    let promised: BTreeSet<_> =
+        absent.filter_map(|it| Some((it.name.as_str(), it.promise.as_ref()?.as_str()))).collect();
+    for (name, promise) in promised {
+        let check = ctx.check(names::ROUTES_ANSWER, promise).about(Subject::object(name));
+        ctx.record_absent(check, Component::IngressToService);
     }
 }
 
@@ -175,13 +191,13 @@ async fn stays_open(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner<'_>
         let check = check(ctx, ingress, names::WEBSOCKET_STAYS);
         let finding = match proxy.ask(&route.url(), Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => {
-                ctx.record(check.held(Finding::took(Duration::from_secs(IDLE), None)));
+                settings::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
                 continue;
             }
             Ok(answer) => Finding::Status { url: route.url(), status: answer.status },
             Err(message) => Finding::NoAnswer { url: route.url(), message },
         };
-        ctx.record(check.broken(finding));
+        settings::record(ctx, ingress, check.broken(finding));
     }
     is_tried
 }
@@ -198,11 +214,15 @@ async fn slow_responses(ctx: &ScenarioContext, proxy: &Proxy<'_>, ingress: Owner
         let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
         let (check, url) = (check(ctx, ingress, names::SLOW_RESPONSE_ARRIVES), route.url());
         let answer = proxy.ask_with_delay(&url, IDLE).await;
-        ctx.record(match answer {
-            Ok(answer) if !answer.is_from_pod() => check.broken(Finding::Status { url, status: answer.status }),
-            Ok(answer) if answer.is_delayed => check.held(Finding::took(Duration::from_secs(IDLE), None)),
-            Ok(_) => check.not_judged(Finding::not_observed(NotObserved::ResponseNotDelayed { url })),
-            Err(message) => check.unknown(Finding::NoAnswer { url, message }),
-        });
+        settings::record(
+            ctx,
+            ingress,
+            match answer {
+                Ok(answer) if !answer.is_from_pod() => check.broken(Finding::Status { url, status: answer.status }),
+                Ok(answer) if answer.is_delayed => check.held(Finding::took(Duration::from_secs(IDLE), None)),
+                Ok(_) => check.not_judged(Finding::not_observed(NotObserved::ResponseNotDelayed { url })),
+                Err(message) => check.unknown(Finding::NoAnswer { url, message }),
+            },
+        );
     }
 }

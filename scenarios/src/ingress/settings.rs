@@ -2,14 +2,16 @@
 //! `promises`.
 
 use super::certificates::{self, Host};
-use super::cors;
 use super::promises::Promises;
 use super::proxy::{Burst, Proxy};
 use super::rate::{self, Limit};
 use super::table::{ANNOTATIONS, Annotations, Owner, Route, is_about, subject};
+use super::{cors, left_out};
+use crate::unimplemented;
 use gauntlet_cluster::access::error_message;
 use gauntlet_core::contract::policy::Ingress;
 use gauntlet_core::finding::NotObserved;
+use gauntlet_core::inapplicable::Component;
 use gauntlet_core::ingress::{IngressMistake, NoSilence};
 use gauntlet_core::remark::Remark;
 use gauntlet_core::{Check, CheckResult, Finding, Situation, expectation, names, pattern};
@@ -33,6 +35,12 @@ pub fn check(ctx: &ScenarioContext, ingress: Owner<'_>, name: &str, is_promised:
     let promise = promised.find(|promised| is_promised(promised)).and_then(|ingress| ingress.promise.as_ref());
     let check = ctx.check(name, promise.map_or(expectation::INGRESS_SETTINGS.id, |promise| promise.as_str()));
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
+}
+
+/// Records a result that was seen through nginx, unless a setting that it leaves out could change it.
+pub fn record(ctx: &ScenarioContext, ingress: Owner<'_>, result: CheckResult) {
+    let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
+    ctx.record(unimplemented::qualified(result, "the ingress controller", settings));
 }
 
 pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
@@ -60,7 +68,7 @@ pub async fn annotations(
         ctx.record(of_cors().broken(Finding::IngressMistake { mistake: Box::new(mistake) }));
     } else if !preflights.is_empty() {
         let check = of_cors();
-        ctx.record(answers_preflights(proxy, &check, &wanted, &preflights, routes).await);
+        record(ctx, ingress, answers_preflights(proxy, &check, &wanted, &preflights, routes).await);
     }
     let of_rate = || check(ctx, ingress, names::RATE_LIMITED, has("limit-rps"));
     let load = load(ctx, first);
@@ -73,7 +81,7 @@ pub async fn annotations(
     }
     match rate::wanted(&wanted) {
         Some(limit) if limit.can_be_exceeded() => {
-            ctx.record(limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
+            record(ctx, ingress, limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
         }
         Some(Limit { rate: per_second, .. }) => {
             ctx.remark(Remark::RateLimitTooHigh { ingress: name.to_owned(), per_second });
@@ -165,14 +173,37 @@ pub async fn limits(ctx: &ScenarioContext, proxy: &Proxy<'_>, check: &Check, lim
 pub async fn certificates(ctx: &ScenarioContext) {
     let mut judged = Vec::new();
     let mut hosts = certificates::hosts(ctx.deployed_objects());
+    let all = certificates::all_hosts(ctx.deployed_objects());
+    let mut plain: BTreeSet<Owner<'_>> = all.iter().map(Host::owner).collect();
+    plain.retain(|ingress| hosts.iter().all(|host| host.owner() != *ingress));
+    for ingress in plain {
+        record_absent_certificate(ctx, ingress);
+    }
     hosts.retain(|host| is_judged(ctx, host));
     for host in &hosts {
-        judged.push((host, mistakes(ctx, host).await.map_err(|remark| ctx.remark(remark)).ok()));
+        let found = mistakes(ctx, host).await;
+        if let Err(Remark::CertificateMissing { secret }) = &found
+            && !certificates::is_requested(&[ctx.deployed_objects(), ctx.left_out()].concat(), host, secret)
+            && record_absent_certificate(ctx, host.owner())
+        {
+            continue;
+        }
+        judged.push((host, found.map_err(|remark| ctx.remark(remark)).ok()));
     }
     for (ingress, hosts) in by_ingress(judged) {
         let check = check(ctx, ingress, names::CERTIFICATE_FITS, |promised| promised.tls.is_some());
         ctx.record(hosts.judge(&check));
     }
+}
+
+/// Breaks the promise that an Ingress has a certificate. Returns whether there is one.
+fn record_absent_certificate(ctx: &ScenarioContext, ingress: Owner<'_>) -> bool {
+    let is_promised = |entry: &Ingress| entry.tls.is_some() && entry.promise.is_some();
+    let has_promise = entries(ctx, ingress).into_iter().any(is_promised);
+    if has_promise {
+        ctx.record_absent(check(ctx, ingress, names::CERTIFICATE_FITS, is_promised), Component::Certificate);
+    }
+    has_promise
 }
 
 /// The hosts of one Ingress that have no good certificate.
@@ -197,7 +228,7 @@ impl Unfit {
 fn by_ingress(judged: Vec<(&Host, Option<Vec<IngressMistake>>)>) -> BTreeMap<Owner<'_>, Unfit> {
     let mut found: BTreeMap<_, Unfit> = BTreeMap::new();
     for (host, mistakes) in judged {
-        let of_ingress = found.entry((host.namespace.as_str(), host.ingress.as_str())).or_default();
+        let of_ingress = found.entry(host.owner()).or_default();
         match mistakes {
             None => of_ingress.unread.push(host.name.clone()),
             Some(mistakes) if mistakes.is_empty() => {}
@@ -210,8 +241,7 @@ fn by_ingress(judged: Vec<(&Host, Option<Vec<IngressMistake>>)>) -> BTreeMap<Own
 /// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
 pub fn is_judged(ctx: &ScenarioContext, host: &Host) -> bool {
     let deployment = ctx.deployment();
-    let mut promised =
-        entries(ctx, (host.namespace.as_str(), host.ingress.as_str())).into_iter().filter(|it| it.tls.is_some());
+    let mut promised = entries(ctx, host.owner()).into_iter().filter(|it| it.tls.is_some());
     if !host.is_named {
         return promised.any(|it| it.host.as_deref() == Some(host.name.as_str()));
     }

@@ -103,7 +103,7 @@ impl Termination {
     /// The hosts of these routes for which the Ingress or the contract names a Secret.
     fn judged(&self, ctx: &ScenarioContext, ingress: Owner<'_>, routes: &[&Route]) -> Vec<String> {
         let is_to_judge = |host: &&Host| {
-            (host.namespace.as_str(), host.ingress.as_str()) == ingress
+            host.owner() == ingress
                 && routes.iter().any(|route| route.host.as_ref() == Some(&host.name))
                 && !self.unknown.contains(&host.name)
                 && (promised(ctx, host).is_some() || (!host.secrets.is_empty() && is_judged(ctx, host)))
@@ -141,7 +141,7 @@ async fn read(ctx: &ScenarioContext, host: &Host, name: &str) -> Served {
 
 /// The Secret that the contract names for a host.
 fn promised(ctx: &ScenarioContext, host: &Host) -> Option<String> {
-    let entries = entries(ctx, (host.namespace.as_str(), host.ingress.as_str())).into_iter();
+    let entries = entries(ctx, host.owner()).into_iter();
     let mut of_host = entries.filter(|entry| entry.host.as_ref() == Some(&host.name));
     of_host.find_map(|entry| entry.tls.as_ref()).map(|secret| secret.as_str().to_owned())
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The ConfigMap, as the documentation of ingress-nginx installs it.
-const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
+pub const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
 
 /// The controller's default versions.
 pub const DEFAULT: &str = "TLSv1.2 TLSv1.3";

@@ -7,7 +7,8 @@ use super::excuses::{Excuses, Failure, not_applied};
 use super::kube_state;
 use super::prometheus::{Prometheus, Settings, Side};
 use super::relabelings::{self, Changes, LeftOut};
-use super::targets::{Live, rules, targets, without_monitor, without_waiting};
+use super::targets::{Live, rules, targets, unimplemented_settings, without_monitor, without_waiting};
+use crate::unimplemented;
 use crate::workload::component_pod::PodIdentity;
 use crate::workload::{Load, start_load};
 use gauntlet_cluster::ready;
@@ -176,7 +177,11 @@ impl Judge<'_> {
             let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
             let has_answers = !answered.into_inner().unwrap_or_else(PoisonError::into_inner).is_empty();
             let found = Found { has_targets: has_targets.into_inner(), has_answers };
-            self.ctx.record(scraped(&check, failure, found, &left_out));
+            let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
+            // No setting of a scrape gives a monitor targets.
+            let settings = own.flat_map(|(_, monitor)| unimplemented_settings(monitor)).filter(|_| found.has_targets);
+            let result = scraped(&check, failure, found, &left_out);
+            self.ctx.record(unimplemented::qualified(result, "the Prometheus Operator", settings));
         }
     }
 

@@ -5,6 +5,7 @@
 
 use super::discovery::{self, Discovered};
 use super::relabelings;
+use crate::unimplemented::{self, Setting};
 use gauntlet_core::contract::policy::{self, Discovery};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, list};
@@ -61,6 +62,42 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
         live.pods.iter().filter(is_selected).flat_map(|pod| of_pod(monitor, pod)).collect::<Vec<Target>>()
     });
     by_services.chain(by_pods).collect()
+}
+
+/// The settings of a monitor that are left out here and can decide whether a scrape succeeds, such as credentials and limits.
+pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
+    const OF_MONITOR: [&str; 7] = [
+        "selector",
+        "namespaceSelector",
+        "endpoints",
+        "podMetricsEndpoints",
+        "jobLabel",
+        "targetLabels",
+        "podTargetLabels",
+    ];
+    const OF_ENDPOINT: [&str; 11] = [
+        "port",
+        "targetPort",
+        "path",
+        "scheme",
+        "relabelings",
+        "metricRelabelings",
+        "tlsConfig",
+        "interval",
+        "scrapeTimeout",
+        "honorLabels",
+        "honorTimestamps",
+    ];
+    let spec = &monitor["spec"];
+    let mut settings = unimplemented::fields(spec, &OF_MONITOR);
+    for endpoint in list(spec, "endpoints").chain(list(spec, "podMetricsEndpoints")) {
+        settings.extend(unimplemented::fields(endpoint, &OF_ENDPOINT));
+        settings.extend(unimplemented::fields(&endpoint["tlsConfig"], &["insecureSkipVerify"]));
+        if endpoint["scheme"] == "https" && endpoint["tlsConfig"]["insecureSkipVerify"] != true {
+            settings.push(Setting { name: "insecureSkipVerify: false".to_owned(), can_repair: false });
+        }
+    }
+    settings
 }
 
 fn labels(object: &Value) -> BTreeMap<&str, &str> {
@@ -431,6 +468,20 @@ mod tests {
             let urls: Vec<String> =
                 found.iter().map(|it| format!("{}://{}{}", it.scheme, it.address, it.path)).collect();
             assert_eq!(urls, expected, "{found_by} {annotations}");
+        }
+    }
+
+    #[test]
+    fn credentials_limits_and_the_verification_of_certificates_are_not_implemented() {
+        for (spec, expected) in [
+            (json!({"endpoints": [{"port": "web", "interval": "30s"}]}), &[][..]),
+            (json!({"endpoints": [{"scheme": "https", "tlsConfig": {"insecureSkipVerify": true}}]}), &[]),
+            (json!({"endpoints": [{"scheme": "https"}]}), &["insecureSkipVerify: false"]),
+            (json!({"sampleLimit": 1, "podMetricsEndpoints": [{"basicAuth": {}}]}), &["sampleLimit", "basicAuth"]),
+        ] {
+            let found: Vec<String> =
+                unimplemented_settings(&json!({"spec": spec})).into_iter().map(|it| it.name).collect();
+            assert_eq!(found, expected, "{spec}");
         }
     }
 }

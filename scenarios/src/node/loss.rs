@@ -22,7 +22,7 @@ pub struct NodeLoss {
 
 pub static LOSS: NodeLoss = NodeLoss {
     name: "node.loss",
-    summary: "a node is stopped and comes back: Services with several replicas answer, pods are ready again, no data is lost",
+    summary: "a node is stopped and comes back: Services with several replicas answer, pods are ready again",
     outage: Outage::Stop,
     situation: Situation::NodeLost,
 };

@@ -72,6 +72,7 @@ impl Scenario for StorePowerLoss {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.view().complete().await;
         let stores = on_disks(ctx.deployment(), &ctx.view().snapshot());
+        record_absent_volumes(ctx);
         let Some(first) = stores.first() else {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DurableStoreVolumes });
             return Ok(());
@@ -133,6 +134,23 @@ fn on_disks<'a>(deployment: Deployment<'a>, snapshot: &Snapshot) -> Vec<StoreOnD
         })
     };
     deployment.stores().filter_map(on_disk).collect()
+}
+
+/// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
+fn record_absent_volumes(ctx: &ScenarioContext) {
+    let (deployment, snapshot) = (ctx.deployment(), ctx.view().snapshot());
+    for store in deployment.stores().filter(|store| store.kind.synced_within().is_some()) {
+        let Some((promise, workload)) = store.durability().zip(deployment.workload(&store.workload.value)) else {
+            continue;
+        };
+        let pods = ready::pods_of(workload, &snapshot);
+        let mut volumes = pods.iter().flat_map(|pod| pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten()));
+        if !pods.is_empty() && volumes.all(|it| it.persistent_volume_claim.is_none() && it.host_path.is_none()) {
+            let check =
+                ctx.check(names::ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
+            ctx.record_absent(check, Component::DurableStoreVolumes);
+        }
+    }
 }
 
 fn claim_of(pod: &Arc<Pod>) -> Option<(String, String)> {

@@ -25,7 +25,7 @@ impl Scenario for ReleaseMigration {
     fn info(&self) -> Info {
         Info {
             name: "release.migration",
-            summary: "a database migration is killed half way: the old pods serve, no data is lost, another run completes it",
+            summary: "a database migration is killed half way: the old pods serve, another run completes it",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
@@ -41,6 +41,10 @@ impl Scenario for ReleaseMigration {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
         if faults.is_empty() {
+            let check = ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id);
+            if ctx.deployment().promises().any(|promise| promise.id.value == check.promise) {
+                ctx.record_absent(check, Component::DatabaseMigration);
+            }
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DatabaseMigration });
             return Ok(());
         }

@@ -22,7 +22,7 @@ impl Scenario for PodKill {
     fn info(&self) -> Info {
         Info {
             name: "pod.kill",
-            summary: "a pod of each workload is lost: it is replaced, Services with several replicas answer, no data is lost",
+            summary: "a pod of each workload is lost: it is replaced, Services with several replicas answer",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),

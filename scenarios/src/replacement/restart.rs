@@ -25,7 +25,7 @@ impl Scenario for ReleaseRestart {
     fn info(&self) -> Info {
         Info {
             name: "release.restart",
-            summary: "all workloads are restarted: the restart completes, Services with several replicas answer, no data is lost",
+            summary: "all workloads are restarted: the restart completes, Services with several replicas answer",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1200),

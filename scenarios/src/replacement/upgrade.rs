@@ -37,7 +37,7 @@ impl Scenario for ReleaseUpgrade {
     fn info(&self) -> Info {
         Info {
             name: "release.upgrade",
-            summary: "the deployment is rolled out over the release that --from names: it comes up, Services answer, no data is lost",
+            summary: "the deployment is rolled out over the release that --from names: it comes up, Services answer",
             needs: &[],
             cluster: ClusterNeed::PreviousRelease,
             deadline: HumanDuration::from_secs(1500),

@@ -18,7 +18,9 @@ use gauntlet_core::contract::store::{Store, StoreKind};
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::NotObserved;
 use gauntlet_core::history::{Attempt, History, Operation, OperationGroup, Reply};
+use gauntlet_core::lint::{self, MistakeKind};
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::proposal::services_of_stores;
 use gauntlet_core::{
     Check, CheckResult, Control, Finding, Metric, Observed, Proof, Situation, Subject, Unit, expectation, names,
@@ -349,7 +351,15 @@ pub fn services_answer(ctx: &ScenarioContext, histories: &Histories) -> Vec<Endp
     let Some(history) = histories.of(SERVICES) else { return vec![] };
     let snapshot = ctx.view().snapshot();
     let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
-    stayed.filter(|endpoint| answers(ctx, history, endpoint)).cloned().collect()
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    let closed = lint::closed_ports(&Manifests::of(&manifests));
+    let closed_port = |endpoint: &Endpoint| {
+        let is_its =
+            |service: &Manifest| (service.namespace(), service.name()) == (&endpoint.namespace, &endpoint.service);
+        let port = endpoint.port().filter(|_| !endpoint.is_outside());
+        port.filter(|port| closed.iter().any(|(service, closed)| is_its(service) && closed == port))
+    };
+    stayed.filter(|endpoint| answers(ctx, history, endpoint, closed_port(endpoint))).cloned().collect()
 }
 
 /// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
@@ -366,7 +376,8 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a ScenarioContext, endpoint: &'a Endp
     promise.or(endpoint.promise.as_deref()).unwrap_or(expectation::ANSWERS.id)
 }
 
-fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> bool {
+/// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show that others get any.
+fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(names::SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
@@ -380,7 +391,11 @@ fn answers(ctx: &ScenarioContext, history: &History, endpoint: &Endpoint) -> boo
     let attempts = || ended().filter(|attempt| is_of_it(attempt)).take(LAST);
     let (all, failed) = (attempts().count() as u64, attempts().filter(|attempt| !attempt.is_ok()).count() as u64);
     let answers = failed < all && failed * 100 <= all * FAILED_WITHOUT_FAULT_PERCENT;
-    ctx.record(if answers {
+    ctx.record(if let Some(port) = closed_port.filter(|_| answers) {
+        // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
+        let closed = Finding::in_manifest(MistakeKind::AdmitsNobody { ports: vec![port.to_string()] });
+        if endpoint.is_from_contract { check.broken(closed) } else { check.not_judged(closed) }
+    } else if answers {
         check.held(Finding::AsExpected)
     } else if let Some(slowness) = why_late(attempts().collect(), endpoint) {
         check.unknown(slowness)

@@ -52,6 +52,7 @@ impl<'a> Writers<'a> {
         load: Load,
     ) -> Result<(Control, Option<Self>), Error> {
         if others.get().is_some() || !asked.is_clean() || Client::all(ctx.deployment()).is_empty() {
+            ctx.note("no client writes to a store, so this does not test whether data is kept");
             return Ok((asked, None));
         }
         let (control, fleet) = start_load_beside(ctx, load).await?;

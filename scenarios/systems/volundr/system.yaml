@@ -692,11 +692,14 @@ objects:
 
 # Lines of the checklist that an installation for development does not meet, each by the group that it stands in.
 accepted:
-  - promise: ingress.tls
+  - &plain-http
+    promise: ingress.tls
     check: deployment.conformance/ingress
     overlays: [development]
     reason: "Required: no certificate is issued for a local machine, so the ingress serves plain HTTP"
     link: FINDINGS.md#development
+  - {<<: *plain-http, check: ingress.routes/certificate-fits}
+  - {<<: *plain-http, check: ingress.routes/certificate-served}
   - promise: identity
     overlays: [development]
     reason: "Required: all clients are the same user, since there is no Envoy to identify them"

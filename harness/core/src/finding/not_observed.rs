@@ -58,6 +58,8 @@ pub enum NotObserved {
     SlowRequests { sent: u32, within_us: u64, per_second: u32 },
     /// One client cannot exceed this rate limit.
     RateLimitTooHigh { per_second: u32 },
+    /// What runs in place of this controller does not implement these settings, which can change the result.
+    UnimplementedSettings { controller: String, settings: Vec<String> },
     /// The Secrets with the certificates of these hosts are absent or unreadable.
     CertificatesNotRead { hosts: Vec<String> },
     /// The server did not report the request headers that reached it, which only a stand-in does.

@@ -119,7 +119,7 @@ impl<'a> Lint<'a, '_> {
         }
         let pods = self.selected(namespace, &json!({"matchLabels": spec["selector"]}));
         let ports: Vec<&Value> = list(spec, "ports").collect();
-        let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, target_port(port)));
+        let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, port));
         (!pods.is_empty() && !ports.is_empty() && ports.iter().all(is_closed)).then(|| {
             let ports = ports.iter().map(|port| port["port"].to_string());
             MistakeKind::AdmitsNobody { ports: ports.collect() }
@@ -129,6 +129,28 @@ impl<'a> Lint<'a, '_> {
     /// Whether policies allow some ingress to the pods, but none on this port. If they allow none at all, policies
     /// outside the manifests may.
     fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
+        self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port)
+    }
+
+    /// The ports of a Service on which the policies of the manifests admit nothing to any of its pods.
+    pub(super) fn closed_ports(&self, service: &Manifest) -> Vec<u64> {
+        let spec = &service.object["spec"];
+        let selector = json!({"matchLabels": spec["selector"]});
+        let pods = if is_specific(&selector) { self.selected(service.namespace(), &selector) } else { vec![] };
+        let is_closed = |port: &&Value| !pods.is_empty() && pods.iter().all(|pods| self.is_closed(pods, port));
+        list(spec, "ports").filter(is_closed).filter_map(|port| port["port"].as_u64()).collect()
+    }
+
+    /// Whether policies isolate the pods, and none of their rules admits the target of this port of a Service.
+    fn is_closed(&self, pods: &Pods<'a>, port: &Value) -> bool {
+        let (Some(rules), Some(number)) = (self.ingress_rules(pods), pods.port(target_port(port))) else {
+            return false;
+        };
+        !rules.iter().any(|rule| admits(rule, pods, number, protocol(port)))
+    }
+
+    /// The ingress rules for the pods; `None` if no policy isolates them.
+    fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
         let is_about = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
             let is_of_ingress =
@@ -136,11 +158,10 @@ impl<'a> Lint<'a, '_> {
             let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
             is_of_ingress && selected().iter().any(|it| std::ptr::eq(*it, pods))
         };
-        let policies = self.manifests.of_kind("NetworkPolicy").filter(is_about);
-        let rules: Vec<&Value> = policies.flat_map(|policy| list(&policy.object["spec"], "ingress")).collect();
-        let Some(port) = pods.port(port) else { return false };
+        let policies: Vec<&Manifest> = self.manifests.of_kind("NetworkPolicy").filter(is_about).collect();
         // Policies usually do not apply to `hostNetwork` pods.
-        pods.spec["hostNetwork"] != true && !rules.is_empty() && !rules.iter().any(|rule| admits(rule, pods, port))
+        let is_isolated = pods.spec["hostNetwork"] != true && !policies.is_empty();
+        is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
     }
 
     /// Whether a selector certainly matches no pods, including pods that an operator creates.
@@ -219,12 +240,46 @@ fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
     unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
 }
 
+fn protocol(port: &Value) -> &str {
+    port["protocol"].as_str().unwrap_or("TCP")
+}
+
 /// Whether a rule allows any ingress to the pods on a port.
-fn admits(rule: &Value, pods: &Pods<'_>, number: u64) -> bool {
+fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
     let ports: Vec<&Value> = list(rule, "ports").collect();
     let is_it = |port: &&Value| {
         let range = pods.port(&port["port"]).map(|first| first..=port["endPort"].as_u64().unwrap_or(first));
-        port["port"].is_null() || range.is_some_and(|range| range.contains(&number))
+        protocol(port) == wanted && (port["port"].is_null() || range.is_some_and(|range| range.contains(&number)))
     };
     ports.is_empty() || ports.iter().any(is_it)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::lint::closed_ports;
+    use crate::manifests::{Manifest, Manifests};
+    use serde_json::json;
+
+    #[test]
+    fn a_port_is_closed_if_its_pods_are_isolated_and_no_rule_admits_it() {
+        let (labels, metadata) = (json!({"app": "web"}), json!({"name": "web", "namespace": "shop"}));
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web"}]}});
+        let ports = json!([{"port": 80, "targetPort": 8080}, {"port": 9000}]);
+        for (spec, expected) in [
+            (json!({"policyTypes": ["Egress"]}), &[][..]),
+            (json!({"ingress": [{}]}), &[]),
+            (json!({"ingress": [{"ports": [{"port": 8000, "endPort": 9000}]}]}), &[]),
+            (json!({"ingress": [{"ports": [{"port": 8080}]}]}), &[9000]),
+            (json!({"ingress": [{"ports": [{"port": 8080, "protocol": "UDP"}, {"port": 9000}]}]}), &[80]),
+            (json!({"policyTypes": ["Ingress"]}), &[80, 9000]),
+        ] {
+            let manifests = Manifest::rendered(&[
+                json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
+                json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": ports}}),
+                json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}),
+            ]);
+            let closed: Vec<u64> = closed_ports(&Manifests::of(&manifests)).iter().map(|(_, port)| *port).collect();
+            assert_eq!(closed, expected, "{spec}");
+        }
+    }
 }

@@ -48,7 +48,7 @@ impl Endpoint {
     }
 
     /// The port of its URL.
-    pub(super) fn port(&self) -> Option<u64> {
+    pub fn port(&self) -> Option<u64> {
         let (scheme, rest) = self.url.split_once("://")?;
         let stated = rest.split('/').next()?.rsplit_once(':').map(|(_, port)| port.parse().ok());
         stated.unwrap_or(match scheme {

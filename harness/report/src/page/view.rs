@@ -287,7 +287,7 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         fact("started", at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M:%S UTC").to_string()));
         fact("took", run.finished.map_or("never finished".to_owned(), |f| duration(f.took_ms)));
         fact("seed", header.seed.to_string());
-        for (image, runs) in &header.stand_ins {
+        for (image, runs) in header.stand_ins.iter().filter(|_| run.has_cluster()) {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
         if !header.unconfirmed().is_empty() {

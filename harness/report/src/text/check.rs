@@ -371,6 +371,7 @@ pub fn finding(finding: &Finding) -> String {
             ingress::rate_limit(*refused, *of, *within_us, *per_second)
         }
         Finding::SessionAffinity { returning, new } => ingress::session_affinity(*returning, *new),
+        Finding::NotDeployed { component } => super::inapplicable::not_deployed(*component).to_owned(),
         Finding::TlsVersions { found, is_default, wanted } => {
             ingress::tls_versions(found, *is_default, wanted.as_deref())
         }

@@ -79,7 +79,7 @@ fn not_in_contract(entry: ContractEntry) -> &'static str {
     }
 }
 
-fn not_deployed(component: Component) -> &'static str {
+pub(super) fn not_deployed(component: Component) -> &'static str {
     match component {
         Component::ServingWorkload => "it only has jobs",
         Component::ReplicatedWorkload => "no workload has several replicas",
@@ -91,6 +91,10 @@ fn not_deployed(component: Component) -> &'static str {
         Component::CpuAutoscaler => "no autoscaler can scale up on CPU usage",
         Component::Ingress => "it has no Ingress",
         Component::IngressToService => "no Ingress leads to a Service of the deployment",
+        Component::Rollout => "it has no Rollout of that name",
+        Component::Certificate => {
+            "it has no certificate: it names no Secret, or one that nothing in the manifests creates"
+        }
         Component::Quorum => "this overlay has no quorum to keep",
         Component::DurableStore => "this overlay has no store that has to write to disk",
         Component::DurableStoreVolumes => "no store that has to write to disk has persistent volumes",

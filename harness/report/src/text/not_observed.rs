@@ -58,6 +58,9 @@ pub fn not_observed(reason: &NotObserved) -> String {
         NotObserved::RateLimitTooHigh { per_second } => {
             return format!("one client cannot exceed the limit of {per_second} requests per second");
         }
+        NotObserved::UnimplementedSettings { controller, settings } => {
+            return format!("what ran in place of {controller} does not implement {}", list(settings));
+        }
         NotObserved::CertificatesNotRead { hosts } => {
             return format!("the Secret with the certificate for {} is absent or cannot be read", list(hosts));
         }

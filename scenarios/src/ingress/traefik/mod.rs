@@ -14,6 +14,7 @@ use super::routes::{silent, undeclared};
 use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
+use crate::unimplemented;
 use crate::workload::component_pod::PodIdentity;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
@@ -22,7 +23,7 @@ use gauntlet_core::expectation::Expectation;
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::remark::Remark;
-use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, expectation, names};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Situation, Subject, expectation, names};
 use gauntlet_engine::ScenarioContext;
 use instance::Instance;
 use k8s_openapi::api::core::v1::Pod;
@@ -146,7 +147,7 @@ impl IngressRoute<'_> {
         let answering: Vec<&Route> =
             own.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
         let check = check(self.ctx, self.owner, &self.subject, names::ROUTES_ANSWER);
-        self.ctx.record(match undeclared(self.ctx, &own) {
+        self.record(match undeclared(self.ctx, &own) {
             _ if !last_seen.is_empty() => check.broken(Finding::SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
             Some(why) => check.not_judged(why),
             None => check.held(Finding::AsExpected),
@@ -156,6 +157,12 @@ impl IngressRoute<'_> {
                 self.middleware(&namespace, &name, first, &answering).await;
             }
         }
+    }
+
+    /// Records a result, unless a setting of the route that was left out could change it.
+    fn record(&self, result: CheckResult) {
+        let settings = self.rules.iter().flat_map(|rule| rule.unimplemented.clone());
+        self.ctx.record(unimplemented::qualified(result, "the deployment's Traefik", settings));
     }
 
     /// The namespaces and names of the route's middlewares: those deployed and those in the contract.
@@ -183,7 +190,7 @@ impl IngressRoute<'_> {
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {
             let check = check(names::CORS_AS_SET);
-            self.ctx.record(answers_preflights(self.proxy, &check, &wanted, &preflights, answering).await);
+            self.record(answers_preflights(self.proxy, &check, &wanted, &preflights, answering).await);
         }
         match meant::limit(promised, deployed) {
             Some(limit) if limit.can_be_exceeded() && limit.has_room() && limit.rate > 0 => {
@@ -201,9 +208,9 @@ impl IngressRoute<'_> {
     async fn rate(&self, check: &Check, limit: Limit, url: &str) {
         let first = limits(self.ctx, self.proxy, check, limit, url).await;
         if first.outcome != Outcome::Held {
-            return self.ctx.record(first);
+            return self.record(first);
         }
-        self.ctx.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
+        self.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
             Ok((Outcome::Broken, finding)) => check.broken(finding),
             Ok(_) => first,
             Err(message) => check.unknown(Finding::NoAnswer { url: url.to_owned(), message }),

@@ -4,6 +4,7 @@
 
 use super::instance::Instance;
 use crate::ingress::table::{Annotations, Owner, PathKind, Route, service_of};
+use crate::unimplemented::{self, Setting};
 use gauntlet_core::manifests::workload::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::remark::UntestedRoute;
@@ -27,6 +28,13 @@ const LEFT_OUT: [&str; 9] = [
     "redirectScheme",
 ];
 
+/// Those of them that a test request passes: it stands for one over HTTPS, with valid credentials.
+const ASSUMED: [&str; 3] = ["basicAuth", "digestAuth", "redirectScheme"];
+
+/// The fields of a reference to a Service that are implemented, or that do not decide whether a pod answers.
+const OF_SERVICE: [&str; 9] =
+    ["kind", "name", "namespace", "port", "scheme", "weight", "sticky", "strategy", "mirrors"];
+
 /// What is known about a rule before any request is sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RuleStatus {
@@ -44,6 +52,8 @@ pub struct Rule {
     pub status: RuleStatus,
     /// The namespaces and names of its middlewares.
     pub middlewares: Vec<(String, String)>,
+    /// Its settings that are left out and can change how it answers.
+    pub unimplemented: Vec<Setting>,
 }
 
 /// All rules, and the Traefik configuration that serves them.
@@ -63,11 +73,13 @@ struct Reader<'a> {
     /// Whether a running pod in the namespace matches the selector.
     is_running: &'a dyn Fn(&str, &Value) -> bool,
     table: Table,
+    /// Those of the rule that is being read.
+    unimplemented: Vec<Setting>,
 }
 
 /// Builds the table. `is_running` returns whether a running pod in a namespace matches a Service's selector.
 pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(&str, &Value) -> bool) -> Table {
-    let mut reader = Reader { manifests, instance, is_running, table: Table::default() };
+    let mut reader = Reader { manifests, instance, is_running, table: Table::default(), unimplemented: vec![] };
     for route in manifests.of_kind("IngressRoute") {
         for (at, rule) in list(&route.object["spec"], "routes").enumerate() {
             reader.rule(route, at, rule);
@@ -133,7 +145,8 @@ impl Reader<'_> {
             is_tls: !route.object["spec"]["tls"].is_null(),
             pods: vec![],
         };
-        self.table.rules.push(Rule { route, status, middlewares });
+        let unimplemented = std::mem::take(&mut self.unimplemented);
+        self.table.rules.push(Rule { route, status, middlewares, unimplemented });
     }
 
     /// Adds a router, and returns the address of its first backend.
@@ -183,6 +196,8 @@ impl Reader<'_> {
         }
         let spec = found.object["spec"].as_object().into_iter().flatten();
         let (left_out, kept): (Vec<_>, Vec<_>) = spec.partition(|(kind, _)| LEFT_OUT.contains(&kind.as_str()));
+        let refusing = left_out.iter().filter(|(kind, _)| !ASSUMED.contains(&kind.as_str()));
+        self.unimplemented.extend(refusing.map(|(kind, _)| Setting { name: (*kind).clone(), can_repair: false }));
         self.table.left_out.extend(left_out.into_iter().map(|(kind, _)| kind.clone()));
         if kept.is_empty() {
             return Ok(vec![]);
@@ -221,6 +236,7 @@ impl Reader<'_> {
         if reference["kind"] == "TraefikService" {
             return self.traefik_service(namespace, name, depth + 1);
         }
+        self.unimplemented.extend(unimplemented::fields(reference, &OF_SERVICE));
         let missing = || RuleStatus::Refused(format!("there is no Service {name} in {namespace}"));
         let service = service_of(self.manifests, namespace, reference).ok_or_else(missing)?;
         let wanted = &reference["port"];

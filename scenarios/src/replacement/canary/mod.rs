@@ -6,6 +6,7 @@
 
 mod shares;
 
+use crate::unimplemented;
 use futures::future::try_join_all;
 use gauntlet_chaos::canary::CanaryRelease;
 use gauntlet_cluster::poll::TimedOut;
@@ -16,7 +17,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, PropertyDifference};
-use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::manifests::list;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Control, Error, Finding, Info, Subject, names};
@@ -54,6 +55,12 @@ impl Scenario for ReleaseCanary {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         for canary in ctx.deployment().canaries() {
+            let is_it = |it: &Value| it["kind"] == "Rollout" && it["metadata"]["name"] == canary.rollout.as_str();
+            if !ctx.deployed_objects().iter().chain(ctx.left_out()).any(is_it) {
+                let check = ctx.check(names::CANARY_COMPLETES, canary.promise.as_str());
+                ctx.record_absent(check.about(Subject::workload(canary.rollout.as_str())), Component::Rollout);
+                continue;
+            }
             let release = Release::find(ctx, canary).await?;
             if !deploys_controller(ctx.deployed_objects()) && !release.has_controller().await? {
                 ctx.inapplicable(Inapplicable::NoRolloutsController { rollout: canary.rollout.value.clone() });
@@ -146,15 +153,30 @@ impl<'a> Release<'a> {
         let observe = async {
             match self.await_complete(self.canary.within.0).await {
                 Ok(rollout) => {
-                    ctx.record(completes.held(Finding::AsExpected));
-                    ctx.record(self.weights(&rollout).await?);
+                    self.record(completes.held(Finding::AsExpected));
+                    self.record(self.weights(&rollout).await?);
                 }
-                Err(late) => ctx.record(unfinished(&completes, &late)),
+                Err(late) => self.record(unfinished(&completes, &late)),
             }
             Ok(())
         };
         let control = Control::Clean { finding: Finding::AsExpected };
         ctx.with_fault(CanaryRelease::new(self.rollout.api.clone(), &before), &control, observe).await.map(drop)
+    }
+
+    /// Records a result, unless a stand-in controls the Rollout and has left out some of its strategy.
+    fn record(&self, result: CheckResult) {
+        let mut images = self.ctx.deployment().contract.images.iter();
+        let is_imitated = deploys_controller(self.ctx.deployed_objects())
+            && images.any(|image| image.name.ends_with("argo-rollouts") && image.stand_in().is_some());
+        let canary = &self.rollout.deployed["spec"]["strategy"]["canary"];
+        let steps = list(canary, "steps").flat_map(|step| unimplemented::fields(step, &["setWeight", "pause"]));
+        let known = ["steps", "canaryService", "stableService", "trafficRouting"];
+        let routing = unimplemented::fields(&canary["trafficRouting"], &["traefik"]);
+        let settings = steps.chain(unimplemented::fields(canary, &known)).chain(routing).filter(|_| is_imitated);
+        // Such settings add ways to fail; none completes a release or corrects a weight.
+        let settings = settings.map(|setting| unimplemented::Setting { can_repair: false, ..setting });
+        self.ctx.record(unimplemented::qualified(result, "Argo Rollouts", settings));
     }
 
     /// Waits until the Rollout's current version is its stable one, and reads the share during every pause.

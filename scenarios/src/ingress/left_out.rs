@@ -1,0 +1,133 @@
+//! The settings of ingress-nginx that Gauntlet's nginx leaves out, and the checks that each can affect. Pure.
+//!
+//! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration, "Annotations" and "ConfigMap".
+
+use super::table::{ANNOTATIONS, Owner};
+use super::tls_versions::CONFIG_MAP;
+use crate::unimplemented::Setting;
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::{names, pattern};
+use serde_json::Value;
+
+/// The annotations that the other modules implement. `backend-protocol` is implemented for some values.
+const IMPLEMENTED: &str = "affinity auth-secret auth-secret-type auth-type cors-allow-methods cors-allow-origin enable-cors \
+    force-ssl-redirect limit-burst-multiplier limit-rps proxy-body-size proxy-connect-timeout proxy-read-timeout \
+    proxy-send-timeout rewrite-target service-upstream session-cookie-name session-cookie-path ssl-protocols ssl-redirect \
+    use-regex";
+
+/// Patterns of settings and the checks that they can affect; the first match counts. Any other setting can affect all.
+const AFFECTED: [(&str, &[&str]); 7] = [
+    (
+        "*buffer* *-log *log-* *opentelemetry* *gzip* *brotli* allow-snippet-annotations annotations-risk-level auth-realm \
+         cors-allow-credentials cors-allow-headers cors-expose-headers cors-max-age hsts* mirror-* proxy-body-size \
+         proxy-cookie-* proxy-redirect-* server-alias server-tokens websocket-services x-forwarded-prefix",
+        &[],
+    ),
+    ("limit-* global-rate-limit*", &[names::RATE_LIMITED]),
+    ("affinity-* session-cookie-* load-balance upstream-hash-by*", &[names::SESSION_AFFINITY]),
+    ("ssl-ciphers ssl-prefer-server-ciphers", &[names::TLS_VERSIONS, names::CERTIFICATE_SERVED]),
+    ("*ssl-redirect use-port-in-redirects preserve-trailing-slash http-redirect-code", &[names::HTTPS_REDIRECT]),
+    ("*-timeout proxy-next-upstream*", &[names::TIMEOUTS_AS_SET, names::WEBSOCKET_STAYS, names::SLOW_RESPONSE_ARRIVES]),
+    ("cors-* custom-headers add-headers", &[names::CORS_AS_SET]),
+];
+
+/// Settings that can make a request succeed which fails without them. The others can only refuse or lift a limit.
+const REPAIRING: &str = "*snippet *-redirect *-timeout *-headers backend-protocol default-backend proxy-ssl-* \
+    ssl-passthrough upstream-vhost";
+
+/// Annotations that also apply to the other Ingresses of a host.
+const OF_HOST: &str = "auth-tls-* canary server-snippet ssl-ciphers ssl-passthrough";
+
+/// The annotations of other controllers.
+const FOREIGN: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.org/* projectcontour.io/*";
+
+/// The settings of an Ingress, of others on its hosts and of the controller that are left out and can affect a check.
+pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -> Vec<Setting> {
+    let manifests = Manifest::rendered(objects);
+    let ingresses = || manifests.iter().filter(|it| it.kind() == "Ingress");
+    let Some(own) = ingresses().find(|it| (it.namespace(), it.name()) == (namespace, name)) else { return vec![] };
+    let neighbours = ingresses().filter(|other| hosts(other).any(|host| hosts(own).any(|own| own == host)));
+    let of_host = neighbours.flat_map(annotations).filter(|name| is_any(OF_HOST, name));
+    let controller =
+        manifests.iter().filter(|it| it.kind() == "ConfigMap" && (it.namespace(), it.name()) == CONFIG_MAP);
+    let global = controller.flat_map(|it| entries(&it.object["data"])).map(|(name, _)| name);
+    let left_out = annotations(own).chain(of_host).chain(global.filter(|name| *name != "ssl-protocols"));
+    let setting = |name: &str| Setting { name: name.to_owned(), can_repair: is_any(REPAIRING, name) };
+    let settings = left_out.filter(|name| affects(name, check)).map(setting);
+    // Another controller serves the same routes, and ignores the annotations of ingress-nginx.
+    let class = other_class(own).filter(|_| check != names::ROUTES_ANSWER);
+    settings.chain(class.map(|class| setting(&format!("ingressClassName: {class}")))).collect()
+}
+
+fn affects(setting: &str, check: &str) -> bool {
+    let known = AFFECTED.iter().find(|(patterns, _)| !setting.contains('/') && is_any(patterns, setting));
+    known.is_none_or(|(_, checks)| checks.contains(&check))
+}
+
+/// The annotations for a controller that are not implemented; those of ingress-nginx without their prefix.
+fn annotations(ingress: &Manifest) -> impl Iterator<Item = &str> {
+    entries(&ingress.object["metadata"]["annotations"]).filter_map(|(name, value)| {
+        match name.strip_prefix(ANNOTATIONS) {
+            Some("backend-protocol") if ["HTTP", "HTTPS"].contains(&value.to_uppercase().as_str()) => None,
+            Some(name) => (!is_any(IMPLEMENTED, name)).then_some(name),
+            None => is_any(FOREIGN, name).then_some(name),
+        }
+    })
+}
+
+/// The class of an Ingress, if it names a controller other than ingress-nginx.
+fn other_class(ingress: &Manifest) -> Option<&str> {
+    const OTHERS: &str = "*traefik* *haproxy* *kong* *contour* *istio* *cilium* *apisix* *azure* alb* gce*";
+    let annotated = ingress.object["metadata"]["annotations"]["kubernetes.io/ingress.class"].as_str();
+    ingress.object["spec"]["ingressClassName"].as_str().or(annotated).filter(|class| is_any(OTHERS, class))
+}
+
+fn hosts(ingress: &Manifest) -> impl Iterator<Item = &Value> {
+    list(&ingress.object["spec"], "rules").map(|rule| &rule["host"])
+}
+
+fn entries(map: &Value) -> impl Iterator<Item = (&str, &str)> {
+    map.as_object().into_iter().flatten().filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)))
+}
+
+fn is_any(patterns: &str, name: &str) -> bool {
+    patterns.split_whitespace().any(|it| pattern::matches(it, name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn ingress(name: &str, annotation: &str, value: &str) -> Value {
+        let key = if annotation.contains('/') { annotation.to_owned() } else { format!("{ANNOTATIONS}{annotation}") };
+        json!({"kind": "Ingress", "metadata": {"name": name, "namespace": "shop", "annotations": {key: value}},
+            "spec": {"rules": [{"host": "shop.example"}]}})
+    }
+
+    #[test]
+    fn a_setting_that_is_left_out_affects_the_checks_that_it_can_change() {
+        let (namespace, name) = CONFIG_MAP;
+        let controller = json!({"kind": "ConfigMap", "metadata": {"namespace": namespace, "name": name},
+            "data": {"limit-req-status-code": "200", "ssl-protocols": "TLSv1.3"}});
+        let plain = || ingress("web", "limit-rps", "5");
+        for (objects, routes, rate) in [
+            (vec![plain()], false, false),
+            (vec![ingress("web", "proxy-buffering", "off")], false, false),
+            (vec![ingress("web", "cert-manager.io/issuer", "a")], false, false),
+            (vec![ingress("web", "backend-protocol", "https")], false, false),
+            (vec![ingress("web", "limit-whitelist", "0.0.0.0/0")], false, true),
+            (vec![ingress("web", "kubernetes.io/ingress.class", "traefik")], false, true),
+            (vec![plain(), controller], false, true),
+            (vec![ingress("web", "backend-protocol", "GRPC")], true, true),
+            (vec![ingress("web", "denylist-source-range", "0.0.0.0/0")], true, true),
+            (vec![ingress("web", "from-a-later-release", "on")], true, true),
+            (vec![ingress("web", "traefik.ingress.kubernetes.io/router.middlewares", "a")], true, true),
+            (vec![plain(), ingress("other", "server-snippet", "deny all;")], true, true),
+            (vec![plain(), ingress("other", "auth-url", "http://login")], false, false),
+        ] {
+            let is_affected = |check| !affecting(&objects, ("shop", "web"), check).is_empty();
+            assert_eq!([names::ROUTES_ANSWER, names::RATE_LIMITED].map(is_affected), [routes, rate], "{objects:?}");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Results of an imitated controller that has met settings which it does not implement. Pure.
+
+use gauntlet_core::finding::NotObserved;
+use gauntlet_core::{CheckResult, Finding, Outcome};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// A setting that was left out, and that can change the result of a check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Setting {
+    pub name: String,
+    /// It can also make something work that failed without it. Otherwise it can only restrict.
+    pub can_repair: bool,
+}
+
+/// The result, or *not judged* if the real controller could give another one with these settings.
+pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
+    let could_change = |setting: &Setting| match result.outcome {
+        Outcome::Held => true,
+        Outcome::Broken => setting.can_repair && !is_certain(&result.finding),
+        _ => false,
+    };
+    let names: BTreeSet<String> =
+        settings.into_iter().filter(could_change).map(|it| format!("`{}`", it.name)).collect();
+    if names.is_empty() {
+        return result;
+    }
+    let (controller, settings) = (controller.to_owned(), names.into_iter().collect());
+    result.check.not_judged(Finding::not_observed(NotObserved::UnimplementedSettings { controller, settings }))
+}
+
+/// Whether a failure was read from the manifests, and not observed through the imitation.
+fn is_certain(finding: &Finding) -> bool {
+    match finding {
+        Finding::SilentRoutes { mistakes, .. } => !mistakes.is_empty(),
+        finding => matches!(finding, Finding::IngressMistake { .. }),
+    }
+}
+
+/// The fields of an object that are set and not `known`, as settings that can change a result either way.
+pub fn fields(object: &Value, known: &[&str]) -> Vec<Setting> {
+    let set = object.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null());
+    let unknown = set.filter(|(name, _)| !known.contains(&name.as_str()));
+    unknown.map(|(name, _)| Setting { name: name.clone(), can_repair: true }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::lint::MistakeKind;
+    use gauntlet_core::{Check, names};
+
+    #[test]
+    fn a_result_stands_only_if_no_setting_that_was_left_out_could_change_it() {
+        let check = Check::new("ingress.routes", names::ROUTES_ANSWER, "routes");
+        let mistakes = [("/".to_owned(), MistakeKind::MissingBackend)].into();
+        let certain = check.broken(Finding::SilentRoutes { mistakes, last_seen: [].into() });
+        let (held, observed) = (check.held(Finding::AsExpected), check.broken(Finding::message("502")));
+        for (result, can_repair, expected) in [
+            (&held, None, Outcome::Held),
+            (&held, Some(false), Outcome::NotJudged),
+            (&observed, Some(false), Outcome::Broken),
+            (&observed, Some(true), Outcome::NotJudged),
+            (&certain, Some(true), Outcome::Broken),
+        ] {
+            let setting = can_repair.map(|can_repair| Setting { name: "a".to_owned(), can_repair });
+            assert_eq!(qualified(result.clone(), "nginx", setting).outcome, expected, "{result:?} {can_repair:?}");
+        }
+    }
+}
