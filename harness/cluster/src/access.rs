@@ -5,8 +5,6 @@ mod explain;
 use crate::retry::{RetryPolicy, RetryStats};
 use crate::tls::Signers;
 use crate::warnings::WarningService;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::{Error, suggest};
 use kube::Client;
 use kube::client::{AuthError, ClientBuilder};
@@ -201,7 +199,7 @@ fn cause(error: &kube::Error) -> String {
 /// The client certificate of a kubeconfig, in PEM.
 fn client_certificate(user: &AuthInfo) -> Option<Vec<u8>> {
     match (&user.client_certificate_data, &user.client_certificate) {
-        (Some(data), _) => BASE64.decode(data).ok(),
+        (Some(data), _) => gauntlet_core::bytes::decode(data).ok(),
         (None, Some(path)) => std::fs::read(path).ok(),
         (None, None) => None,
     }

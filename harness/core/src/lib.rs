@@ -36,10 +36,12 @@
 //! - [`error`]: errors outside the system under test, with hints
 //! - [`redact`]: removal of secrets from output
 //! - [`pattern`]: patterns in which `*` stands for anything
+//! - [`bytes`]: base64 as Kubernetes reads it
 //! - [`duration`]: human-readable durations
 //! - [`dns`]: Kubernetes name validation
 
 pub mod baseline;
+pub mod bytes;
 pub mod capability;
 pub mod check;
 pub mod checkers;

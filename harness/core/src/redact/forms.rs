@@ -58,7 +58,7 @@ fn lines(text: &str) -> Vec<Vec<u8>> {
 
 /// The `user:password` pair decoded from an image registry's `auth` field, and the password alone.
 fn login(value: &str) -> Vec<Vec<u8>> {
-    let decoded = STANDARD.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+    let decoded = crate::bytes::decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
     let Some(decoded) = decoded else { return vec![] };
     let password = decoded.split_once(':').map(|(_, password)| password.as_bytes().to_vec());
     password.into_iter().chain([decoded.into_bytes()]).collect()

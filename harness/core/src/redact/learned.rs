@@ -3,8 +3,6 @@
 
 use super::object::{self, Seen};
 use super::shape;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
 /// The secrets, candidate secrets and names found in a set of objects.
@@ -96,7 +94,7 @@ fn entries(secret: &Value) -> Vec<Entry> {
     };
     let encoded = texts("data")
         .into_iter()
-        .filter_map(|(key, text)| Some(Entry { name: named(&key), value: STANDARD.decode(text).ok()? }));
+        .filter_map(|(key, text)| Some(Entry { name: named(&key), value: crate::bytes::decode(&text).ok()? }));
     let plain =
         texts("stringData").into_iter().map(|(key, text)| Entry { name: named(&key), value: text.into_bytes() });
     encoded.chain(plain).collect()

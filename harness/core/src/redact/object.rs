@@ -151,7 +151,7 @@ fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut V
 fn binary(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     for (name, value) in entries {
         let Value::String(encoded) = value else { continue };
-        let text = STANDARD.decode(&*encoded).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+        let text = crate::bytes::decode(encoded).ok().and_then(|bytes| String::from_utf8(bytes).ok());
         match text {
             Some(text) => {
                 let mut replacement = text.clone();

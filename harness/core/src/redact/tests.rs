@@ -186,3 +186,12 @@ proptest! {
         prop_assert_eq!(redactor.text(&once), once);
     }
 }
+
+#[test]
+fn a_secret_whose_base64_is_folded_is_learned() {
+    let mut folded = STANDARD.encode("correct horse battery staple");
+    folded.insert(10, '\n');
+    let redactor = Redactor::default();
+    redactor.learn([&serde_json::json!({"kind": "Secret", "data": {"a": folded}})]);
+    assert_eq!(redactor.text("correct horse battery staple"), REDACTED);
+}

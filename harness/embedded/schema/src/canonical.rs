@@ -1,7 +1,8 @@
 //! Brings a checked document into the form in which Kubernetes stores and writes it.
 //!
 //! Kubernetes decodes into typed structures and encodes these again: unknown fields and nulls vanish, empty optional
-//! values are left out, plain structures are written even when empty, quantities and times take their canonical text.
+//! values are left out, plain structures are written even when empty, quantities, times and bytes take their canonical
+//! text.
 
 use embedded_apimachinery::quantity::Quantity;
 use embedded_apimachinery::timestamp;
@@ -34,6 +35,11 @@ fn value(at: &mut Value, ty: &TypeRef) {
             value(entry, &map.values);
         }),
         (Shape::Quantity, at) => canonical_quantity(at),
+        (Shape::Text(Text::Bytes), Value::String(text)) => {
+            if let Some(canonical) = crate::base64::canonical(text) {
+                *text = canonical;
+            }
+        }
         (Shape::Text(Text::Time), at) => canonical_time(at, timestamp::format),
         (Shape::Text(Text::MicroTime), at) => {
             canonical_time(at, |time| time.format("%Y-%m-%dT%H:%M:%S%.6fZ").to_string());
@@ -206,5 +212,15 @@ mod tests {
         let policy =
             canonical("networking.k8s.io", "NetworkPolicy", json!({"spec": {"podSelector": {}, "egress": []}}));
         assert_eq!(policy["spec"], json!({"podSelector": {}}));
+    }
+
+    #[test]
+    fn bytes_are_stored_without_line_breaks() {
+        for (kind, field) in [("Secret", "data"), ("ConfigMap", "binaryData")] {
+            let schema = crate::Schemas::builtin().kind(&crate::Gvk::new("", "v1", kind)).expect("built in");
+            let mut object = json!({field: {"a": "aGlkZG\r\nVuIQ==\n"}});
+            canonicalize(&schema, &mut object);
+            assert_eq!(object[field]["a"], "aGlkZGVuIQ==", "{kind}");
+        }
     }
 }

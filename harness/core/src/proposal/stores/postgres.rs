@@ -3,8 +3,6 @@
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list};
 use crate::proposal::row::Row;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 /// The key under which a password of the manifests is put into a Secret for clients.
@@ -139,7 +137,7 @@ impl<'a> Server<'_, 'a> {
         if let Some(text) = object["stringData"][key].as_str() {
             return Some(text.to_owned());
         }
-        String::from_utf8(STANDARD.decode(object["data"][key].as_str()?).ok()?).ok()
+        String::from_utf8(crate::bytes::decode(object["data"][key].as_str()?).ok()?).ok()
     }
 }
 

@@ -75,7 +75,8 @@ fn whole_source(source: &Value, lookup: &dyn Lookup) -> Result<BTreeMap<String, 
     };
     match kind.find(object::str_at(reference, "/name"), lookup) {
         Ok(found) => {
-            Ok(kind.data(&found).into_iter().filter_map(|(k, v)| Some((k, String::from_utf8(v).ok()?))).collect())
+            let text = |(key, value): (String, Vec<u8>)| (key, String::from_utf8_lossy(&value).into_owned());
+            Ok(kind.data(&found)?.into_iter().map(text).collect())
         }
         Err(_) if object::bool_at(reference, "/optional") => Ok(BTreeMap::new()),
         Err(message) => Err(message),
@@ -106,11 +107,13 @@ fn reference(
     };
     let (name, key) = (object::str_at(reference, "/name"), object::str_at(reference, "/key"));
     let namespace = object::namespace(pod);
-    let value = kind.find(name, lookup).and_then(|found| {
-        kind.data(&found)
+    let value = match kind.find(name, lookup) {
+        Ok(found) => kind
+            .data(&found)?
             .remove(key)
-            .ok_or_else(|| format!("couldn't find key {key} in {} {namespace}/{name}", kind.title()))
-    });
+            .ok_or_else(|| format!("couldn't find key {key} in {} {namespace}/{name}", kind.title())),
+        Err(message) => Err(message),
+    };
     match value {
         Ok(value) => Ok(Some(String::from_utf8_lossy(&value).into_owned())),
         Err(_) if object::bool_at(reference, "/optional") => Ok(None),
@@ -141,16 +144,19 @@ impl Kind {
         found.ok_or_else(|| format!("{noun} \"{name}\" not found"))
     }
 
-    /// Keys and contents, binary ones decoded.
-    pub fn data(self, object: &Value) -> BTreeMap<String, Vec<u8>> {
+    /// Keys and contents, binary ones decoded. The API serves those as base64 without line breaks.
+    pub fn data(self, object: &Value) -> Result<BTreeMap<String, Vec<u8>>, String> {
         use base64::Engine;
-        let decode = |text: String| base64::engine::general_purpose::STANDARD.decode(text).unwrap_or_default();
+        let decode = |(key, text): (String, String)| match base64::engine::general_purpose::STANDARD.decode(text) {
+            Ok(bytes) => Ok((key, bytes)),
+            Err(_) => Err(format!("the key {key} of {} {} is not base64", self.title(), object::name(object))),
+        };
         let (plain, encoded) = match self {
             Self::ConfigMap => ("/data", "/binaryData"),
             Self::Secret => ("/stringData", "/data"),
         };
-        let plain = object::string_map(object.pointer(plain)).into_iter().map(|(k, v)| (k, v.into_bytes()));
-        let encoded = object::string_map(object.pointer(encoded)).into_iter().map(|(k, v)| (k, decode(v)));
+        let plain = object::string_map(object.pointer(plain)).into_iter().map(|(k, v)| Ok((k, v.into_bytes())));
+        let encoded = object::string_map(object.pointer(encoded)).into_iter().map(decode);
         plain.chain(encoded).collect()
     }
 }
@@ -268,5 +274,11 @@ mod tests {
         assert_eq!(from("configMapKeyRef", "cm", "z", false).unwrap_err(), "couldn't find key z in ConfigMap ns/cm");
         assert_eq!(from("secretKeyRef", "no", "a", false).unwrap_err(), "secret \"no\" not found");
         assert!(!from("secretKeyRef", "no", "a", true).unwrap().contains_key("A"));
+    }
+
+    #[test]
+    fn data_that_cannot_be_decoded_is_an_error_and_not_empty() {
+        let secret = json!({"metadata": {"name": "s"}, "data": {"k": "not base64"}});
+        assert_eq!(Kind::Secret.data(&secret), Err("the key k of Secret s is not base64".to_owned()));
     }
 }

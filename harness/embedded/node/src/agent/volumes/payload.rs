@@ -69,7 +69,7 @@ fn of_source(kind: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Resu
 fn keys(kind: Kind, name: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Result<Payload, String> {
     let optional = object::bool_at(spec, "/optional");
     let data = match kind.find(name, sources.lookup) {
-        Ok(found) => kind.data(&found),
+        Ok(found) => kind.data(&found)?,
         Err(_) if optional => return Ok(Payload::new()),
         Err(message) => return Err(message),
     };
