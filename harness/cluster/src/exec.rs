@@ -6,8 +6,8 @@ use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Status, StatusCause};
-use kube::Api;
 use kube::api::{AttachParams, LogParams};
+use kube::{Api, Client};
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
 
@@ -143,10 +143,8 @@ pub async fn logs(
     previous: bool,
     lines: Option<i64>,
 ) -> Result<String, String> {
-    let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
-    let container = Some(place.container.to_owned());
-    let parameters = LogParams { container, previous, tail_lines: lines, timestamps: true, ..LogParams::default() };
-    pods.logs(place.pod, &parameters).await.map_err(|error| error_message(&error))
+    let parameters = LogParams { previous, tail_lines: lines, timestamps: true, ..LogParams::default() };
+    read_log(&access.client, place, parameters).await
 }
 
 /// A running container's log of the last `seconds`, by its node's clock.
@@ -154,10 +152,18 @@ pub async fn logs(
 /// # Errors
 /// The API's error message.
 pub async fn recent_log(access: &Access, place: ContainerRef<'_>, seconds: i64) -> Result<String, String> {
-    let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
-    let container = Some(place.container.to_owned());
-    let parameters = LogParams { container, since_seconds: Some(seconds), ..LogParams::default() };
-    pods.logs(place.pod, &parameters).await.map_err(|error| error_message(&error))
+    let parameters = LogParams { since_seconds: Some(seconds), ..LogParams::default() };
+    read_log(&access.client, place, parameters).await
+}
+
+/// Programs write any bytes. Those that are not UTF-8 become replacement characters.
+async fn read_log(client: &Client, place: ContainerRef<'_>, parameters: LogParams) -> Result<String, String> {
+    let pods: Api<Pod> = Api::namespaced(client.clone(), place.namespace);
+    let parameters = LogParams { container: Some(place.container.to_owned()), ..parameters };
+    let stream = pods.log_stream(place.pod, &parameters).await.map_err(|error| error_message(&error))?;
+    let mut bytes = Vec::new();
+    futures::io::copy_buf(stream, &mut bytes).await.map_err(|error| format!("the log broke off: {error}"))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -168,5 +174,16 @@ mod tests {
     fn errors_name_a_command_and_do_not_repeat_a_script() {
         assert_eq!(first_line(&["redis-cli", "ping"]), "redis-cli ping");
         assert_eq!(first_line(&["sh", "-c", "\necho a: b\nwait\n", "sh"]), "sh -c …");
+    }
+
+    #[tokio::test]
+    async fn a_byte_that_is_not_utf_8_does_not_lose_the_log() {
+        let answer = |_: http::Request<kube::client::Body>| async {
+            let body = kube::client::Body::from(b"before\n\xff\nafter\n".to_vec());
+            Ok::<_, std::convert::Infallible>(http::Response::new(body))
+        };
+        let client = Client::new(tower::service_fn(answer), "shop");
+        let place = ContainerRef { namespace: "shop", pod: "web", container: "main" };
+        assert_eq!(read_log(&client, place, LogParams::default()).await.unwrap(), "before\n\u{fffd}\nafter\n");
     }
 }
