@@ -156,7 +156,7 @@ pub struct StandInPod {
 impl StandInPod {
     /// `template` is the pod template of the replaced pods, or one of those pods.
     pub fn new(who: Who, workload: &str, namespace: &str, template: &Value, names: &Names) -> Self {
-        let labels: Labels = serde_json::from_value(template["metadata"]["labels"].clone()).unwrap_or_default();
+        let labels = labels_of(&template["metadata"]["labels"]);
         Self {
             who,
             namespace: namespace.to_owned(),
@@ -198,9 +198,15 @@ pub fn owner(name: &str, namespace: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace}})
 }
 
+/// Labels as the API reads them: one without a value, as templates of charts leave them, is empty.
+fn labels_of(map: &Value) -> Labels {
+    let entries = map.as_object().into_iter().flatten();
+    entries.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect()
+}
+
 /// Whether a Service would send traffic to a stand-in pod with these labels: only one that publishes pods that are not ready.
 pub fn would_receive(service: &Value, labels: &Labels) -> bool {
-    let selector: Labels = serde_json::from_value(service["spec"]["selector"].clone()).unwrap_or_default();
+    let selector = labels_of(&service["spec"]["selector"]);
     service["spec"]["publishNotReadyAddresses"] == true
         && !selector.is_empty()
         && selector.iter().all(|(key, value)| labels.get(key) == Some(value))
@@ -304,5 +310,11 @@ mod tests {
             own.chain(stand_ins).collect()
         };
         assert!(placed("20260101-000000-4f78").is_disjoint(&placed("20260101-000000-a3b1")));
+    }
+
+    #[test]
+    fn a_label_without_a_value_does_not_lose_the_others() {
+        let expected = [("app", "web"), ("version", "")].map(|(key, value)| (key.to_owned(), value.to_owned()));
+        assert_eq!(labels_of(&json!({"app": "web", "version": null})), Labels::from(expected));
     }
 }
