@@ -1,6 +1,7 @@
 //! Installing Debian packages without starting the services that come with them.
 
 use gauntlet_core::Error;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use nix::errno::Errno;
 use nix::fcntl::{Flock, FlockArg};
@@ -17,11 +18,18 @@ const POLICY: &str = "/usr/sbin/policy-rc.d";
 /// Held while packages are installed: concurrent runs of `apt-get update` fail.
 const LOCK: &str = "/run/lock/gauntlet-apt";
 
-/// How long to wait for another run's installation.
+/// How long to wait for another installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The interval between attempts to take the lock, whose release cannot be watched.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The interval between attempts of `apt-get` while another program holds one of its locks.
+const APT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// What apt and dpkg print in the C locale about a held lock. `DPkg::Lock::Timeout` would not cover those of the
+/// package lists and the archives.
+const HELD: [&str; 3] = ["Could not get lock", "is locked by another process", "was locked by another process"];
 
 /// The line that identifies a policy written by Gauntlet.
 const MARK: &str = "# made by gauntlet while it installs packages";
@@ -54,21 +62,38 @@ async fn alone(path: &Path) -> Result<Flock<File>, Error> {
 }
 
 async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
-    let command = format!("apt-get {}", arguments.join(" "));
-    let output = Command::new("apt-get")
-        .args(arguments)
-        .env("DEBIAN_FRONTEND", "noninteractive")
-        .kill_on_drop(true)
-        .output()
-        .await
-        .with_context(|| format!("cannot run {command}"))?;
-    if output.status.success() {
-        return Ok(());
+    when_unlocked("apt-get", arguments, LOCK_TIMEOUT).await
+}
+
+/// Runs a program of apt, and again while it fails for a lock that another program holds.
+async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> Result<(), Error> {
+    let command = format!("{program} {}", arguments.join(" "));
+    let (until, mut has_waited) = (Instant::now() + within, false);
+    loop {
+        let output = Command::new(program)
+            .args(arguments)
+            .envs([("DEBIAN_FRONTEND", "noninteractive"), ("LC_ALL", "C")])
+            .kill_on_drop(true)
+            .output()
+            .await
+            .with_context(|| format!("cannot run {command}"))?;
+        if output.status.success() {
+            return Ok(());
+        }
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let held = stderr.lines().find(|line| HELD.iter().any(|words| line.contains(words)));
+        let Some(held) = held.filter(|_| Instant::now() < until) else { return Err(failed(&command, &stderr)) };
+        if !std::mem::replace(&mut has_waited, true) {
+            eprintln!("waiting up to {} for another installation: {held}", HumanDuration(within));
+        }
+        tokio::time::sleep(APT_RETRY_INTERVAL).await;
     }
-    let stderr = String::from_utf8_lossy(&output.stderr);
+}
+
+fn failed(command: &str, stderr: &str) -> Error {
     let last: Vec<&str> = stderr.lines().rev().take(5).collect();
     let last: Vec<&str> = last.into_iter().rev().collect();
-    Err(Error::input(format!("`{command}` failed:\n  {}", last.join("\n  "))))
+    Error::input(format!("`{command}` failed:\n  {}", last.join("\n  ")))
 }
 
 /// Keeps services from starting until dropped. An existing policy is left unchanged.
@@ -142,5 +167,21 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         drop(Policy::set(file.path()).unwrap());
         assert!(file.path().exists());
+    }
+
+    #[tokio::test]
+    async fn only_a_held_lock_is_waited_for() {
+        let held = "E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)";
+        for (message, within, succeeds) in [
+            (held, LOCK_TIMEOUT, true),
+            (held, Duration::ZERO, false),
+            ("E: Unable to locate package", LOCK_TIMEOUT, false),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let tried = folder.path().join("tried").display().to_string();
+            let fails_once = format!("test -e {tried} && exit; touch {tried}; echo '{message}' >&2; exit 100");
+            let ended = when_unlocked("sh", &["-c", &fails_once], within).await;
+            assert_eq!(ended.is_ok(), succeeds, "{message} {within:?}");
+        }
     }
 }
