@@ -1,11 +1,13 @@
 //! Which scenarios run, in which order, and which are skipped and why. Decided before anything is started.
 
 use crate::scenario::Scenario;
+use crate::setup::System;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{MissingCapability, SkipReason};
 use gauntlet_core::{Capability, Error, Seed, Selection, suggest};
+use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// One scenario of a run.
@@ -19,8 +21,7 @@ pub struct Planned {
 impl Planned {
     /// Unique within the run.
     pub fn name(&self) -> String {
-        let name = self.scenario.info().name;
-        if self.repetition == 1 { name.to_owned() } else { format!("{name}#{}", self.repetition) }
+        name_of(self.scenario.info().name, self.repetition)
     }
 
     /// Whether it deploys the release that `--from` names first.
@@ -37,6 +38,11 @@ impl Planned {
     pub fn seed(&self, run: Seed) -> Seed {
         self.repetition_seed(run).derive(self.scenario.info().name)
     }
+}
+
+/// The name of a scenario's repetition, counted from 1.
+pub(crate) fn name_of(scenario: &str, repetition: u32) -> String {
+    if repetition == 1 { scenario.to_owned() } else { format!("{scenario}#{repetition}") }
 }
 
 /// The selected scenarios, `repeat` times over.
@@ -69,6 +75,20 @@ pub fn applies(scenario: &dyn Scenario, deployment: Deployment<'_>) -> Result<()
         return Err(Inapplicable::NoContract);
     }
     scenario.applies(deployment)
+}
+
+/// The scenarios that may need a cluster for the system, whose rendered manifests are `objects`.
+pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Vec<&'static dyn Scenario> {
+    let objects = [objects, &system.left_out].concat();
+    // Which images get stand-ins is not known before programs are installed.
+    let with_programs = system.with_programs(true);
+    let needs_cluster = |scenario: &&'static dyn Scenario| {
+        let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();
+        let mut deployments = [system, &with_programs].into_iter().filter_map(System::deployment);
+        !lacks_previous
+            && deployments.any(|it| applies(*scenario, it).is_ok() && scenario.check_manifests(it, &objects).is_none())
+    };
+    planned.iter().filter(|it| it.repetition == 1).map(|it| it.scenario).filter(needs_cluster).collect()
 }
 
 /// The capabilities needed by the scenarios that apply to the deployment.

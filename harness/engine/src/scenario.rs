@@ -2,6 +2,7 @@
 
 use crate::context::ScenarioContext;
 use futures::future::BoxFuture;
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::{CheckResult, Error, Info};
@@ -45,6 +46,11 @@ pub trait Scenario: RunBoxed + Send + Sync {
     /// Whether the scenario only observes the deployment: it injects no fault, and replaces and loads no pod.
     fn disturbs_nothing(&self) -> bool {
         false
+    }
+
+    /// The programs that it runs beside the system. A run installs only those of its scenarios.
+    fn tools(&self) -> &'static [Tool] {
+        &[]
     }
 
     /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.

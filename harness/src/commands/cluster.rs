@@ -5,7 +5,7 @@ use crate::cli::ClusterCommand;
 use crate::console::say;
 use crate::interrupt;
 use gauntlet_cluster::Provider;
-use gauntlet_cluster::host;
+use gauntlet_cluster::host::{self, programs::Tool};
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::folder::RunRecord;
@@ -23,7 +23,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
         ClusterCommand::Up { name, nodes, port, system, allow_host_access, no_install } => {
             let provider = Embedded { host_access: allow_host_access, ..provider };
             let contract = systems::load(&system.system)?.contract;
-            host::ensure(&contract, &[], no_install).await?;
+            host::ensure(&contract, &[], &Tool::ALL, no_install).await?;
             host::ensure_busybox(no_install).await;
             provider.check().await?;
             let wanted =

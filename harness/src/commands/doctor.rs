@@ -3,7 +3,8 @@
 use super::providers::{self, Details};
 use crate::cli::SystemArgs;
 use crate::console::say;
-use gauntlet_cluster::host::{self, programs::Program};
+use gauntlet_cluster::host;
+use gauntlet_cluster::host::programs::{Program, Tool};
 use gauntlet_cluster::{Provider, render};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_provider_embedded::Embedded;
@@ -14,7 +15,7 @@ use std::path::PathBuf;
 /// The system does not exist.
 pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
     let contract = systems::load(&arguments.system)?.contract;
-    let needed = host::programs::needed(&contract, &[]);
+    let needed = host::programs::needed(&contract, &[], &Tool::ALL);
     let found: Vec<Found> = needed.iter().map(|program| (*program, host::programs::find(program.name))).collect();
     of_programs(&found).into_iter().for_each(say);
     let missing = missing(&found);

@@ -7,6 +7,7 @@ use super::proxy::{Proxy, Response};
 use super::table::{Owner, Route, routes, subject};
 use super::termination::Termination;
 use super::{affinity, credentials, settings, traefik};
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Phase;
@@ -41,6 +42,10 @@ impl Scenario for IngressRoutes {
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
         }
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        &[Tool::IngressProxy]
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {

@@ -11,6 +11,7 @@ use super::targets::{Live, rules, targets, unimplemented_settings, without_monit
 use crate::unimplemented;
 use crate::workload::component_pod::PodIdentity;
 use crate::workload::{Load, start_load};
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::ready;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::model::Labels;
@@ -48,6 +49,10 @@ impl Scenario for MonitoringScrape {
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),
         }
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        &[Tool::Prometheus]
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {

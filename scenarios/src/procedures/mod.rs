@@ -13,6 +13,7 @@ mod manifests;
 use crate::workload::now_us;
 use crate::workload::{Load, Writers, checks, start_asking};
 use follow::Commands;
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::procedure::Procedure;
@@ -43,6 +44,10 @@ impl Scenario for ProceduresPrinted {
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(1800),
         }
+    }
+
+    fn tools(&self) -> &'static [Tool] {
+        &[Tool::Kubectl]
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {

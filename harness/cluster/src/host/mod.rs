@@ -7,25 +7,25 @@ pub mod release;
 
 use crate::render;
 use gauntlet_core::{Contract, Error};
-use programs::Program;
+use programs::{Program, Tool};
 use pypi::Release;
 use serde_json::Value;
 
-/// Ensures that the programs needed by a system and its objects are installed, installing missing ones unless
-/// `no_install` is set.
+/// Ensures that the programs needed by a system and its objects, and the `tools` of its scenarios, are installed,
+/// installing missing ones unless `no_install` is set.
 ///
 /// # Errors
 /// A program is missing and may not or cannot be installed. The hint gives the install command.
-pub async fn ensure(contract: &Contract, objects: &[Value], no_install: bool) -> Result<(), Error> {
-    ensure_programs(&programs::needed(contract, objects), no_install).await?;
+pub async fn ensure(contract: &Contract, objects: &[Value], tools: &[Tool], no_install: bool) -> Result<(), Error> {
+    ensure_programs(&programs::needed(contract, objects, tools), no_install).await?;
     if programs::use_busybox(objects) {
         ensure_busybox(no_install).await;
     }
     ensure_own(&programs::own(contract), "a stand-in takes its place", no_install).await;
-    if objects.iter().any(|object| object["kind"] == "IngressRoute") {
+    if Tool::IngressProxy.is_used(tools, objects) && objects.iter().any(|object| object["kind"] == "IngressRoute") {
         ensure_own(&[pypi::TRAEFIK], "no IngressRoute can be judged", no_install).await;
     }
-    if !contract.procedures.is_empty() {
+    if Tool::Kubectl.is_used(tools, objects) && !contract.procedures.is_empty() {
         ensure_kubectl(no_install).await;
     }
     Ok(())

@@ -64,8 +64,34 @@ const ALERTING: [Program; 1] = [Program::new("prometheus-alertmanager", "prometh
 /// Exports Redis metrics to Prometheus.
 const REDIS_EXPORTER: [Program; 1] = [Program::new("prometheus-redis-exporter", "prometheus-redis-exporter")];
 
-/// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known.
-pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
+/// Programs that only some scenarios run, beside the system.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Tool {
+    /// nginx for Ingresses, Traefik for IngressRoutes.
+    IngressProxy,
+    /// Prometheus, with its Alertmanager.
+    Prometheus,
+    Kubectl,
+}
+
+impl Tool {
+    /// For a cluster on which any scenario may run.
+    pub const ALL: [Self; 3] = [Self::IngressProxy, Self::Prometheus, Self::Kubectl];
+
+    /// Whether it is among the scenarios' `tools`, or the deployment runs it itself.
+    pub(super) fn is_used(self, tools: &[Self], objects: &[Value]) -> bool {
+        let endings: &[&str] = match self {
+            Self::IngressProxy => &["ingress-nginx/controller", "traefik"],
+            Self::Prometheus => &["prometheus", "alertmanager"],
+            Self::Kubectl => &[],
+        };
+        tools.contains(&self) || image_names(objects).any(|name| endings.iter().any(|end| name.ends_with(end)))
+    }
+}
+
+/// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known,
+/// and `tools` those of the scenarios that will run.
+pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<Program> {
     let stores = contract.stores.iter().flat_map(|store| match store.kind {
         StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => REDIS.to_vec(),
         StoreKind::NatsJetstream { .. } => NATS.to_vec(),
@@ -74,10 +100,10 @@ pub fn needed(contract: &Contract, objects: &[Value]) -> Vec<Program> {
     });
     let of_users = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
     let has_ingress = objects.iter().any(|object| object["kind"] == "Ingress");
-    let ingress = INGRESS.into_iter().filter(|_| has_ingress);
-    let monitoring = MONITORING.into_iter().filter(|_| contract.monitoring.is_some());
-    let alerting =
-        ALERTING.into_iter().filter(|_| contract.monitoring.as_ref().is_some_and(|it| !it.alerts.is_empty()));
+    let ingress = INGRESS.into_iter().filter(|_| has_ingress && Tool::IngressProxy.is_used(tools, objects));
+    let monitored = contract.monitoring.as_ref().filter(|_| Tool::Prometheus.is_used(tools, objects));
+    let monitoring = MONITORING.into_iter().filter(|_| monitored.is_some());
+    let alerting = ALERTING.into_iter().filter(|_| monitored.is_some_and(|it| !it.alerts.is_empty()));
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     // Without manifests, assume that a monitored Redis Cluster has an exporter.
@@ -223,7 +249,7 @@ pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     for program in own(contract).iter().map(|release| release.program) {
         versions.extend(version(program).await.map(|reported| (program.to_owned(), reported)));
     }
-    for program in needed(contract, &[]) {
+    for program in needed(contract, &[], &Tool::ALL) {
         if let Some(reported) = version(program.name).await {
             let old = program.newer.filter(|release| !release.is_met_by(&reported));
             let wanted =
@@ -262,7 +288,7 @@ mod tests {
     fn a_system_needs_the_programs_of_its_stores_once() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
-        let names: Vec<&str> = needed(&contract, &[]).iter().map(|program| program.name).collect();
+        let names: Vec<&str> = needed(&contract, &[], &Tool::ALL).iter().map(|program| program.name).collect();
         assert_eq!(
             names,
             [
@@ -283,7 +309,7 @@ mod tests {
         let text = include_str!("../../../../scenarios/systems/volundr/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
         assert_eq!(own(&contract), [pypi::ENVOY]);
-        assert!(needed(&contract, &[]).iter().all(|program| program.name != pypi::ENVOY.program));
+        assert!(needed(&contract, &[], &Tool::ALL).iter().all(|program| program.name != pypi::ENVOY.program));
         let pulled = with_pulled(contract);
         let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
         assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
@@ -316,6 +342,23 @@ mod tests {
         for replaced in ["bitnami/etcd:3.5", "bitnami/redis:7", "acme/postgres:15", "localhost:5000/nats", "shop/web:1"]
         {
             assert!(names(replaced).is_empty(), "a stand-in runs in place of {replaced}");
+        }
+    }
+
+    #[test]
+    fn a_tool_is_needed_only_if_a_scenario_or_the_deployment_runs_it() {
+        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
+        let contract = Contract::parse("c", text).unwrap();
+        for (tools, image, expected) in [
+            (&[][..], "shop/web:1", [false, false]),
+            (&[Tool::Prometheus], "shop/web:1", [true, false]),
+            (&[Tool::IngressProxy], "shop/web:1", [false, true]),
+            (&[], "prom/prometheus:v2", [true, false]),
+        ] {
+            let objects =
+                [json!({"kind": "Ingress"}), json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}})];
+            let needed = needed(&contract, &objects, tools);
+            assert_eq!([MONITORING[0], INGRESS[0]].map(|it| needed.contains(&it)), expected, "{tools:?} {image}");
         }
     }
 }

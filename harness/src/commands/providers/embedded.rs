@@ -2,17 +2,24 @@
 
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;
+use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::{Provider, host};
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
+use gauntlet_engine::plan;
 use gauntlet_provider_embedded::Embedded;
 
 #[async_trait]
 impl CommandLineProvider for Embedded {
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error> {
         // An overlay that does not render is reported by the run itself.
-        let objects = run.system.render().await.map_or(&[][..], |rendered| &rendered.objects);
-        host::ensure(&run.system.contract, objects, run.arguments.no_install).await?;
+        let Ok(rendered) = run.system.render().await else { return Ok(()) };
+        let on_cluster = plan::on_cluster(run.scenarios, run.system, &rendered.objects);
+        if on_cluster.is_empty() {
+            return Ok(());
+        }
+        let tools: Vec<Tool> = on_cluster.iter().flat_map(|scenario| scenario.tools()).copied().collect();
+        host::ensure(&run.system.contract, &rendered.objects, &tools, run.arguments.no_install).await?;
         self.check().await
     }
 
