@@ -114,6 +114,10 @@ fn random_hex(bytes: u16) -> Result<String, Error> {
     std::fs::File::open("/dev/urandom")
         .and_then(|mut file| std::io::Read::read_exact(&mut file, &mut buffer))
         .with_context(|| "cannot generate a random secret")?;
+    // The first digit is a letter: NATS, for one, reads a variable that begins with a decimal digit as a number.
+    if let Some(first) = buffer.first_mut() {
+        *first = 0xa0 + *first % 0x60;
+    }
     Ok(buffer.iter().fold(String::new(), |mut text, byte| {
         let _ = write!(text, "{byte:02x}");
         text
@@ -146,5 +150,10 @@ mod tests {
         let (a, b) = (random_hex(32).unwrap(), random_hex(32).unwrap());
         assert_eq!(a.len(), 64);
         assert_ne!(a, b);
+    }
+
+    #[test]
+    fn random_secrets_do_not_look_like_numbers() {
+        assert!((0..100).all(|_| random_hex(4).unwrap().starts_with(char::is_alphabetic)));
     }
 }

@@ -4,7 +4,7 @@
 use super::row::Row;
 use super::unasked::unasked;
 use super::undecided::undecided;
-use super::{Source, images, inventory, needs, startup_timeout, stores};
+use super::{Source, images, invented, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
@@ -121,24 +121,15 @@ fn may_hold_certificate(secret: &Value) -> bool {
     keys.is_none_or(|keys| keys.keys().all(|key| ["tls.crt", "tls.key", "ca.crt"].contains(&key.as_str())))
 }
 
-/// A certificate for every Service of its namespace, and for clients.
+/// A certificate for every Service and pod of its namespace, and for clients.
 fn certificate(secret: &Value, manifests: &Manifests<'_>) -> Value {
     let namespace = secret["namespace"].as_str().unwrap_or_default();
-    let services = manifests.of_kind("Service").filter(|service| service.namespace() == namespace);
-    let names = services.flat_map(|service| {
-        let name = service.name();
-        let suffixes = ["".to_owned(), format!(".{namespace}"), format!(".{namespace}.svc")];
-        let whole = format!("{name}.{namespace}.svc.cluster.local");
-        let pods = [format!("*.{name}"), format!("*.{whole}"), whole];
-        suffixes.into_iter().map(move |suffix| format!("{name}{suffix}")).chain(pods).collect::<Vec<String>>()
-    });
-    let names: Vec<String> = names.chain(["localhost".to_owned()]).collect();
     json!({
         "secret": secret["name"],
         "namespace": namespace,
         "authority": AUTHORITY,
         "commonName": secret["name"],
-        "dnsNames": names,
+        "dnsNames": invented::dns_names(manifests, namespace),
         "usage": ["server", "client"],
     })
 }

@@ -7,7 +7,7 @@
 //! - [`stores`]: data stores recognised by their images, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: stand-ins for unavailable images
-//! - [`needs`]: objects that the manifests use but do not define
+//! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
 //! - [`mod@default_contract`]: the contract of a deployment that has none, which promises nothing
@@ -16,6 +16,7 @@ mod budgets;
 mod default_contract;
 mod definitions;
 mod images;
+mod invented;
 mod inventory;
 mod needs;
 mod network;

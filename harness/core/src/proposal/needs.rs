@@ -1,15 +1,19 @@
 //! Prerequisites: objects that the manifests use but do not define, which an installation guide would list.
 
 use super::row::{Draft, Row, flow, one_line, section};
+use super::{invented, short_name};
 use crate::lint::credentials;
 use crate::manifests::workload::{Needed, Workload};
-use crate::manifests::{EVERYWHERE, Manifest, Manifests};
+use crate::manifests::{EVERYWHERE, Manifest, Manifests, list};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 const KEYS_UNKNOWN: &str =
     "The keys of this Secret are unknown. Add them, or move it to `certificates` if it is a TLS Secret.";
+
+/// The image of PostgreSQL does not start without this variable.
+const POSTGRES_PASSWORD: &str = "POSTGRES_PASSWORD";
 
 /// A namespace and a name in it.
 type NamespacedName<'a> = (&'a str, &'a str);
@@ -36,7 +40,13 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
         section(text, "  ", "crds", comment, &[row]);
     }
     let secrets: Vec<Row> = secrets(manifests).into_iter().chain(further).collect();
-    section(text, "  ", "secrets", "Not in the manifests. Random values are generated for every run.", &secrets);
+    section(
+        text,
+        "  ",
+        "secrets",
+        "Not in the manifests. Random values are generated for every run; literal ones are placeholders.",
+        &secrets,
+    );
     let claims: Vec<Row> = missing(manifests, "PersistentVolumeClaim").into_iter().map(claim).collect();
     section(text, "  ", "claims", "Used but not in the manifests; the sizes are placeholders.", &claims);
     for ((namespace, name), (users, _)) in missing(manifests, "ConfigMap") {
@@ -72,7 +82,23 @@ pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
             entry.or_insert_with(|| (ingress.origin(), BTreeSet::new())).1.insert("auth");
         }
     }
-    missing.into_iter().map(secret).collect()
+    for name in manifests.workloads.iter().flat_map(|workload| with_postgres_password(manifests, workload)) {
+        if let Some((_, keys)) = missing.get_mut(&name) {
+            keys.insert(POSTGRES_PASSWORD);
+        }
+    }
+    missing.into_iter().map(|missing| secret(manifests, missing)).collect()
+}
+
+/// Secrets that a PostgreSQL server reads whole and that must hold its password, since nothing else does.
+fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NamespacedName<'a>> {
+    let lacks_it = |container: &&Value| {
+        container["image"].as_str().is_some_and(|image| short_name(image) == "postgres")
+            && !list(container, "env").any(|variable| variable["name"] == POSTGRES_PASSWORD)
+            && !manifests.environment(workload.namespace, container).contains_key(POSTGRES_PASSWORD)
+    };
+    let sources = workload.containers().filter(lacks_it).flat_map(|container| list(container, "envFrom"));
+    sources.filter_map(|source| Some((workload.namespace, source["secretRef"]["name"].as_str()?))).collect()
 }
 
 /// Whether an object has pods but is not of a known workload kind.
@@ -96,8 +122,12 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> BTreeMap<NamespacedName
     missing
 }
 
-fn secret(((namespace, name), (from, keys)): (NamespacedName<'_>, (String, BTreeSet<&str>))) -> Row {
-    let values: BTreeMap<&str, Value> = keys.into_iter().map(|key| (key, json!({"random-hex": 32}))).collect();
+fn secret(
+    manifests: &Manifests<'_>,
+    ((namespace, name), (from, keys)): (NamespacedName<'_>, (String, BTreeSet<&str>)),
+) -> Row {
+    let values: BTreeMap<&str, Value> =
+        keys.into_iter().map(|key| (key, invented::value(manifests, (namespace, name), key))).collect();
     let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
     let row = Row::new(from).asking(unknown).with("name", name).with("namespace", namespace);
     row.with("values", json!(values))

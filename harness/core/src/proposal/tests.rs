@@ -506,3 +506,14 @@ fn server_sidecar_in_a_job_is_reported() {
         assert_eq!(output.iter().any(is_it), is_reported, "{beside}: {output:?}");
     }
 }
+
+#[test]
+fn a_missing_secret_that_postgres_reads_whole_gets_its_password() {
+    let text =
+        "{apiVersion: apps/v1, kind: Deployment, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
+        template: {metadata: {labels: {app: db}},
+        spec: {containers: [{name: db, image: 'postgres:16', envFrom: [{secretRef: {name: login}}]}]}}}}";
+    let contract = default_contract(SOURCE, &manifests(text), true).unwrap().contract;
+    let keys: Vec<&String> = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.keys()).collect();
+    assert_eq!(keys, ["POSTGRES_PASSWORD"]);
+}
