@@ -119,7 +119,11 @@ fn an_interrupted_run_cleans_up_and_reports() {
         let events = std::fs::read_to_string(report.join("events.jsonl")).expect("events");
         assert!(events.contains(r#""event":"interrupted""#), "at `{moment}`:\n{events}");
         if moment != "bring up the cluster" {
-            let cleaning_ms = event_time(&events, &["stage-started", r#""stage":"cleanup""#]).expect("it cleans up");
+            let is_starting = !moment.starts_with('[');
+            let stage = if is_starting { r#""stage":"diagnostics""# } else { r#""stage":"cleanup""# };
+            let cleaning_ms = event_time(&events, &["stage-started", stage]).expect("it cleans up");
+            let summary = report.join("diagnostics/setup-drain.nodes/summary.txt");
+            assert_eq!(summary.exists(), is_starting, "at `{moment}`: an interrupted start keeps its diagnostics");
             assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
         }
         let left = host::leftovers(&place.path("state"), &run);

@@ -270,8 +270,11 @@ pub enum Finding {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         may_be_too_early: bool,
         /// Delays that affected the pod and may be the cause.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        delays: Vec<Delay>,
+        #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+        delays: Box<[Delay]>,
+        /// Values that Gauntlet invented for the pod and that may be the cause, as `secret/key` or a whole `secret`.
+        #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+        invented: Box<[String]>,
     },
     /// Properties of objects that were compared with the contract, and those that are not as promised.
     Conformance {
@@ -510,7 +513,15 @@ impl Finding {
     /// A workload that does not start, for a cause that concerns none of its pods.
     pub fn not_started(cause: StartupCause) -> Self {
         let cause = Box::new(cause);
-        Self::NotStarted { pod: None, container: None, cause, log: vec![], may_be_too_early: false, delays: vec![] }
+        Self::NotStarted {
+            pod: None,
+            container: None,
+            cause,
+            log: vec![],
+            may_be_too_early: false,
+            delays: [].into(),
+            invented: [].into(),
+        }
     }
 
     pub fn not_observed(reason: NotObserved) -> Self {

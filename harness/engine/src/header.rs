@@ -56,7 +56,8 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
     let secrets = contract.prerequisites.secrets.iter().map(|secret| &secret.name).chain(certificates);
     let passwords = contract.stores.iter().filter_map(|store| store.password.as_ref()).map(|key| &key.secret);
     let names = secrets.chain(passwords).map(|name| name.value.clone());
-    let scenarios = scenarios.iter().map(|planned| planned.scenario.info().name.to_owned());
+    let scenarios = scenarios.iter().map(|planned| planned.scenario.info().name);
+    let scenarios = scenarios.chain([crate::startup::SCENARIO]).map(str::to_owned);
     Redactor::sparing(public(contract).into_iter().chain(rerun.names()).chain(scenarios)).naming(names)
 }
 

@@ -15,7 +15,8 @@
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to
 //! - [`setup`]: from an overlay to a system in its steady state
-//! - [`startup`]: why a system does not come up
+//! - [`startup`]: why a system does not come up; `start_logs`: the logs that are read meanwhile
+//! - [`invented`]: failures that values which Gauntlet invented may have caused
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
@@ -34,6 +35,7 @@ pub mod experiment;
 pub mod folder;
 mod header;
 pub mod histories;
+pub mod invented;
 mod listing;
 mod noticed;
 mod outside;
@@ -49,6 +51,7 @@ mod rollout;
 pub mod run;
 pub mod scenario;
 pub mod setup;
+mod start_logs;
 pub mod startup;
 pub mod worker;
 

@@ -24,7 +24,7 @@ impl ScenarioContext {
                 let cause = Box::new(StartupCause::NotScheduled { message });
                 let (log, delays) = (vec![], vec![]);
                 let finding =
-                    Finding::NotStarted { pod: Some(pod), container: None, cause, log, may_be_too_early: false, delays };
+                    Finding::NotStarted { pod: Some(pod), container: None, cause, log, may_be_too_early: false, delays: delays.into(), invented: [].into() };
                 self.record(check.named(names::STEADY_STATE).about(Subject::workload(workload)).broken(finding));
                 false
             }

@@ -91,6 +91,17 @@ struct State {
     /// If set, no further scenario runs.
     given_up: Option<GivenUp>,
     left_something: bool,
+    /// The scenarios that have a verdict.
+    judged: BTreeSet<String>,
+    /// Until it is reported.
+    start_failure: Option<StartFailure>,
+}
+
+/// Why the deployment does not come up.
+pub(crate) struct StartFailure {
+    /// The scenario that it was started for.
+    pub planned: Planned,
+    pub checks: Vec<CheckResult>,
 }
 
 /// Why the remaining scenarios are not run.
@@ -143,12 +154,29 @@ impl Shared {
         planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered)
     }
 
-    /// Aborts the run. Returns whether this was the first call.
-    pub fn give_up(&self, why: GivenUp) -> bool {
+    /// Aborts the run. The first reason counts.
+    pub fn give_up(&self, why: GivenUp) {
+        self.state().given_up.get_or_insert(why);
+    }
+
+    /// Aborts the run, and keeps the failure until it is reported. Other workers meet the same one.
+    pub fn fail_start(&self, failure: StartFailure) {
         let mut state = self.state();
-        let is_first = state.given_up.is_none();
-        state.given_up.get_or_insert(why);
-        is_first
+        if !matches!(state.given_up, Some(GivenUp::NotStarted)) {
+            state.start_failure.get_or_insert(failure);
+        }
+        state.given_up.get_or_insert(GivenUp::NotStarted);
+    }
+
+    pub fn take_start_failure(&self) -> Option<StartFailure> {
+        self.state().start_failure.take()
+    }
+
+    /// The name of the scenario's first repetition that has no verdict.
+    pub fn unjudged_name(&self, scenario: &str) -> String {
+        let state = self.state();
+        let mut names = (1..u32::MAX).map(|repetition| plan::name_of(scenario, repetition));
+        names.find(|name| !state.judged.contains(name)).unwrap_or_else(|| scenario.to_owned())
     }
 
     pub fn left_something(&self) {
@@ -161,6 +189,7 @@ impl Shared {
         if matches!(verdict, Verdict::Passed(_) | Verdict::Failed) {
             state.measured.extend(self.origin.measurements(scenario, metrics));
         }
+        state.judged.insert(scenario.to_owned());
         state.verdicts.push(verdict);
     }
 
@@ -359,6 +388,7 @@ async fn execute(
         state: Mutex::new(State { queue, given_up: setup_error.map(GivenUp::Error), ..State::default() }),
     });
     futures::future::join_all((1..=workers).map(|worker| worker::work(shared.clone(), worker))).await;
+    worker::report_start_failure(&shared, None);
     let exit = shared.exit();
     shared.options.baseline.as_ref().map_or(exit, |baseline| shared.compare_with_baseline(baseline, exit))
 }

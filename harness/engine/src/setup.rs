@@ -26,9 +26,12 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
+
+/// The time for the diagnostics of an interrupted start. Users interrupt a start that hangs, and then need to know why.
+const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
 
 /// The system under test and the location of its manifests.
 #[derive(Clone)]
@@ -284,7 +287,7 @@ pub(crate) fn elapsed_ms(started: Instant) -> u64 {
 
 /// Deploys a system on a cluster of its own.
 pub struct Deployer<'a> {
-    /// Name of the scenario that the cluster is for.
+    /// The scenario to which the results belong if the deployment does not come up.
     pub scenario: &'a str,
     pub provider: &'a dyn Provider,
     pub release: &'a Release,
@@ -354,10 +357,11 @@ impl Deployer<'_> {
             let replicas = Replicas::of(&self.release.objects, &self.release.workloads, &view.snapshot());
             return Ok(Deployed { cluster, view, used: false, replicas });
         };
-        if !self.interrupted.is_cancelled() {
-            let target = Target { folder: self.diagnostics, scenario: None, bounds: self.collector.bounds() };
-            self.collector.collect(cluster.as_ref(), target).await;
+        let mut bounds = self.collector.bounds();
+        if self.interrupted.is_cancelled() {
+            bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
+        self.collector.collect(cluster.as_ref(), Target { folder: self.diagnostics, scenario: None, bounds }).await;
         if keep {
             return Err(Failed { cause, kept: Some(cluster) });
         }

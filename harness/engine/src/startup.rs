@@ -1,13 +1,15 @@
 //! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
+use crate::invented::{excuse_dependents, unless_invented};
 use crate::overload::Processors;
 use crate::setup::System;
+use crate::start_logs::StartLogs;
 use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, Workload, awaited_driver, below_minimum, late_policies,
-    may_be_too_early, met_delays, problems, unready,
+    may_be_too_early, met_delays, problems, retried_jobs, unready,
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
@@ -24,6 +26,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
+
+/// The scenario under which a deployment that does not come up is reported, whichever scenario it was started for.
+pub const SCENARIO: &str = "deployment.ready";
 
 /// Interval between checks for startup problems.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -66,7 +71,7 @@ impl From<Error> for NotUp {
 
 /// The start of a deployment on a cluster.
 pub(crate) struct Start<'a> {
-    /// The scenario that the cluster is for, to which the results belong.
+    /// The scenario to which the results belong.
     pub scenario: &'a str,
     pub system: &'a System,
     /// All expected workloads, whether from the overlay or created by something else.
@@ -104,13 +109,13 @@ impl Start<'_> {
                 Ok(()) => return Ok(()),
                 Err(error) => error,
             },
-            certain = self.await_certainty() => return Err(match certain {
-                Ok(problems) => self.judge(deployment, problems, Some(begun.elapsed()), &processors).await,
+            certain = self.await_certainty(within, progress) => return Err(match certain {
+                Ok(problems) => self.judge(deployment, jobs_first(problems), Some(begun.elapsed()), &processors).await,
                 Err(error) => NotUp::Error(error),
             }),
         };
         let (snapshot, existing) = (self.view.snapshot(), Existing::read(self.access(), self.namespaces).await);
-        let mut found = problems(self.workloads, &snapshot, &existing);
+        let mut found = self.problems(&snapshot, &existing);
         found.extend(unready(self.workloads, &snapshot, &existing, &found, within));
         if found.is_empty() {
             return Err(NotUp::Error(timed_out));
@@ -126,34 +131,54 @@ impl Start<'_> {
     ///
     /// # Errors
     /// The cluster lacks the driver of a volume.
-    async fn await_certainty(&self) -> Result<Vec<Problem>, Error> {
-        let mut startup = Startup::new(self.cluster.is_simulated()).of(self.system.known_objects());
+    async fn await_certainty(&self, within: Duration, progress: &dyn Progress) -> Result<Vec<Problem>, Error> {
+        let mut startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
+        let (mut logs, begun) = (StartLogs::default(), Instant::now());
         self.view.complete().await;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
-            let present = problems(self.workloads, &snapshot, &existing);
-            let mut certain = Vec::new();
-            for problem in startup.certain(Instant::now(), self.workloads, &snapshot, &present) {
-                let met = met_delays(self.cluster, &problem, &snapshot, &[]).await;
-                if !startup.is_excused(Instant::now(), &problem, &met) {
-                    certain.push(problem);
+            logs.read_jobs(self, &snapshot, &mut startup).await;
+            let present = self.problems(&snapshot, &existing);
+            let mut certain = startup.certain(Instant::now(), self.workloads, &snapshot, &present);
+            if self.is_any_excused(&mut startup, &certain, &snapshot).await {
+                // The other programs may be waiting for that one.
+                certain.retain(|problem| !problem.is_crash());
+            }
+            if certain.is_empty() {
+                if self.cluster.is_simulated()
+                    && let Some((workload, driver)) = awaited_driver(self.workloads, &snapshot, &existing)
+                {
+                    return Err(without_driver(workload, &driver));
                 }
+                certain = startup.still(Instant::now(), self.workloads, &snapshot, &existing);
             }
             if !certain.is_empty() {
+                // Only a contract promises that jobs complete.
+                let mut stalled = startup.stalled_jobs(Instant::now(), self.workloads, &snapshot);
+                stalled.retain(|_| self.system.has_promises());
+                certain.extend(unready(&stalled, &snapshot, &existing, &certain, begun.elapsed()));
                 return Ok(certain);
             }
-            if self.cluster.is_simulated()
-                && let Some((workload, driver)) = awaited_driver(self.workloads, &snapshot, &existing)
-            {
-                return Err(without_driver(workload, &driver));
-            }
-            let still = startup.still(Instant::now(), self.workloads, &snapshot, &existing);
-            if !still.is_empty() {
-                return Ok(still);
-            }
+            logs.show_crashes(self, &snapshot, progress).await;
         }
+    }
+
+    /// Whether the next attempt of a container that crashes may succeed, because it met a delay of the cluster.
+    async fn is_any_excused(&self, startup: &mut Startup, certain: &[Problem], snapshot: &Snapshot) -> bool {
+        let mut is_excused = false;
+        for crash in certain.iter().filter(|problem| problem.is_crash()) {
+            let Some(pod) = &crash.pod else { continue };
+            let met = self.cluster.met_delays(&crash.workload.namespace, pod).await;
+            is_excused |= startup.is_excused(Instant::now(), crash, &met)
+                || may_be_too_early(crash, snapshot, &late_policies(self.cluster).await);
+        }
+        is_excused
+    }
+
+    fn problems(&self, snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
+        [problems(self.workloads, snapshot, existing), retried_jobs(self.workloads, snapshot)].concat()
     }
 
     /// Turns problems into check results. `early` is the elapsed time if the wait ended before its timeout. Other
@@ -175,21 +200,30 @@ impl Start<'_> {
             Some(after) => self.others(&problems, after).await,
             None => vec![],
         };
-        let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
-        let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown))).take(NAMED);
         let (policies, snapshot) = (late_policies(self.cluster).await, self.view.snapshot());
+        let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
+        let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown)));
+        let mut all: Vec<(Problem, Outcome)> = all.collect();
+        // However many others wait for it, a workload with invented values is named.
+        let has_invented = |problem: &Problem| !self.system.invented_values(problem, &snapshot).is_empty();
+        if let Some(at) = all.iter().position(|(problem, _)| has_invented(problem)).filter(|at| *at >= NAMED) {
+            all.swap(at, NAMED - 1);
+        }
+        all.truncate(NAMED);
         let mut results = Vec::new();
-        for (problem, outcome) in all.collect::<Vec<_>>() {
+        for (problem, outcome) in all {
             let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let busy = self.why_late(&problem, &snapshot, processors).await;
-            let result = result(self.scenario, deployment, problem, outcome, log, late);
+            let invented = self.system.invented_values(&problem, &snapshot);
+            let result = unless_invented(result(self.scenario, deployment, problem, outcome, log, late), invented);
             results.push(match busy {
                 Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
                 None => processors.unless_start_overloaded(result),
             });
         }
+        excuse_dependents(&mut results);
         NotUp::Broken(results)
     }
 
@@ -218,14 +252,14 @@ impl Start<'_> {
     async fn others(&self, known: &[Problem], after: Duration) -> Vec<Problem> {
         let existing = Existing::read(self.access(), self.namespaces).await;
         let snapshot = self.view.snapshot();
-        let mut others = problems(self.workloads, &snapshot, &existing);
+        let mut others = self.problems(&snapshot, &existing);
         if after >= PROBED_FOR {
             let is_probed = |problem: &Problem| {
                 let pod = problem.pod.as_ref();
                 pod.is_some_and(|pod| existing.event_message("Pod", &problem.workload.namespace, pod).is_some())
             };
             let unready = unready(self.workloads, &snapshot, &existing, &others, after);
-            others.extend(unready.into_iter().filter(is_probed));
+            others.extend(unready.into_iter().filter(|problem| !problem.workload.is_serving() || is_probed(problem)));
         }
         others.retain(|other| !known.iter().any(|known| known.workload == other.workload));
         others
@@ -238,8 +272,10 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
     let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return vec![] };
     let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
     for previous in [false, true] {
-        let text = exec::logs(access, place, previous, Some(READ_LINES)).await.unwrap_or_default();
-        if !text.trim().is_empty() {
+        let text = exec::logs(access, place, previous, Some(READ_LINES)).await;
+        if let Ok(text) = text.inspect_err(|error| tracing::debug!(%error, "no log of {place}"))
+            && !text.trim().is_empty()
+        {
             let text = redactor.text(&text);
             let lines: Vec<&str> = text.lines().collect();
             // Each line begins with a timestamp.
@@ -334,7 +370,15 @@ fn result(
     let check = Check::new(scenario, name_of_check, promise);
     let check = check.about(Subject::workload(name)).when(Situation::NoFault);
     let Problem { pod, container, cause, .. } = problem;
-    let finding = Finding::NotStarted { pod, container, cause: Box::new(cause), log, may_be_too_early, delays };
+    let finding = Finding::NotStarted {
+        pod,
+        container,
+        cause: Box::new(cause),
+        log,
+        may_be_too_early,
+        delays: delays.into(),
+        invented: [].into(),
+    };
     check.with_outcome(outcome, finding)
 }
 

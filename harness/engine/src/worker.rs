@@ -9,9 +9,9 @@ use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
 use crate::retained::{self, Keep};
-use crate::run::{GivenUp, Shared};
+use crate::run::{GivenUp, Shared, StartFailure};
 use crate::setup::{self, Deployed, Deployer, Stages, System, elapsed_ms};
-use crate::startup::NotUp;
+use crate::startup::{self, NotUp};
 use gauntlet_chaos::fault::{FaultContext, heal_all};
 use gauntlet_cluster::node_loss::NODES_PER_ZONE;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -45,11 +45,14 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
             (_, Ok(()), abort) => abort,
         };
         if let Some(verdict) = not_run {
-            finish_without_running(&shared, &planned, verdict);
+            match verdict {
+                Verdict::Skipped { reason: SkipReason::NotStarted } => not_started(&shared, &planned),
+                verdict => finish_without_running(&shared, &planned, verdict),
+            }
             continue;
         }
         if let Some(checks) = shared.check_manifests(&planned) {
-            finish_with(&shared, &planned, shared.options.system.counted(checks), None);
+            finish_with(&shared, (&planned.name(), &planned), shared.options.system.counted(checks), None);
             continue;
         }
         let lacking = current.as_ref().and_then(|deployed| why_skipped(&shared, &planned, deployed.cluster.as_ref()));
@@ -109,18 +112,38 @@ fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
         NotUp::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
             shared.give_up(GivenUp::Error(error));
-            finish_without_running(shared, planned, verdict);
+            let folder = setup_diagnostics(planned);
+            let diagnostics = shared.collector.path(&folder).is_dir().then(|| folder.display().to_string());
+            finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
         NotUp::Broken(checks) => {
-            if !shared.give_up(GivenUp::NotStarted) {
-                // Another scenario already reports the causes.
-                return finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::NotStarted });
-            }
-            // These failures cannot be accepted, because nothing else was tested.
-            let seen = Observations { checks, ..Observations::default() };
-            finish_with(shared, planned, seen, Some(setup_diagnostics(planned).display().to_string()));
+            shared.fail_start(StartFailure { planned: *planned, checks });
+            not_started(shared, planned);
         }
     }
+}
+
+/// Finishes a scenario that cannot run because the deployment does not come up. Only one scenario fails for that.
+fn not_started(shared: &Shared, planned: &Planned) {
+    if planned.scenario.info().name != startup::SCENARIO || !report_start_failure(shared, Some(planned)) {
+        finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::NotStarted });
+    }
+}
+
+/// Reports why the deployment does not come up as the verdict of [`startup::SCENARIO`]: of `own`, or else of one that
+/// was not planned. Returns whether there was a failure to report.
+pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
+    let Some(StartFailure { planned, checks }) = shared.take_start_failure() else { return false };
+    let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO), Planned::name);
+    // These failures cannot be accepted, because nothing else was tested.
+    let seen = Observations { checks, ..Observations::default() };
+    finish_with(
+        shared,
+        (&name, own.unwrap_or(&planned)),
+        seen,
+        Some(setup_diagnostics(&planned).display().to_string()),
+    );
+    true
 }
 
 /// Handles a failed setup of the previous release, which says nothing about the release under test.
@@ -135,20 +158,25 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
-            finish_with(shared, planned, seen, Some(setup_diagnostics(planned).display().to_string()));
+            finish_with(
+                shared,
+                (&planned.name(), planned),
+                seen,
+                Some(setup_diagnostics(planned).display().to_string()),
+            );
         }
     }
 }
 
 /// Judges observations that were made without running the scenario.
-fn finish_with(shared: &Shared, planned: &Planned, seen: Observations, diagnostics: Option<String>) {
+fn finish_with(shared: &Shared, (name, planned): Named<'_>, seen: Observations, diagnostics: Option<String>) {
     let unconfirmed = |result: &CheckResult| shared.options.system.contract.is_unconfirmed(&result.check.promise);
     let checks = seen.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
     let observations = Observations { checks: checks.collect(), without_fault: true, ..seen };
     for result in observations.checks.iter().cloned() {
-        shared.emitter.emit(Event::Checked { scenario: planned.name(), result });
+        shared.emitter.emit(Event::Checked { scenario: name.to_owned(), result });
     }
-    finish(shared, planned, observations.judge(), observations, 0, diagnostics);
+    finish(shared, (name, planned), observations.judge(), observations, 0, diagnostics);
 }
 
 fn setup_diagnostics(planned: &Planned) -> PathBuf {
@@ -188,7 +216,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     }
     let folder = setup_diagnostics(planned);
     let deployer = Deployer {
-        scenario: planned.scenario.info().name,
+        scenario: if next.is_some() { planned.scenario.info().name } else { startup::SCENARIO },
         provider: options.provider.as_ref(),
         release,
         has_zones,
@@ -285,7 +313,7 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
         Some(ctx.diagnostics.afterwards(deployed.cluster.as_ref()).await)
     };
     let word = verdict.word();
-    finish(shared, planned, verdict, observations, elapsed_ms(started), diagnostics);
+    finish(shared, (&name, planned), verdict, observations, elapsed_ms(started), diagnostics);
     if clean {
         return Some(deployed);
     }
@@ -433,20 +461,23 @@ fn verdict(result: Result<(), Error>, unhealed: &[Error], observations: &Observa
 }
 
 fn finish_without_running(shared: &Shared, planned: &Planned, verdict: Verdict) {
-    finish(shared, planned, verdict, Observations::default(), 0, None);
+    finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, None);
 }
+
+/// The name under which a verdict is reported, and the scenario that reproduces it.
+type Named<'a> = (&'a str, &'a Planned);
 
 fn finish(
     shared: &Shared,
-    planned: &Planned,
+    (name, planned): Named<'_>,
     verdict: Verdict,
     observations: Observations,
     took_ms: u64,
     diagnostics: Option<String>,
 ) {
-    shared.judged(&planned.name(), verdict.clone(), &observations.all_metrics());
+    shared.judged(name, verdict.clone(), &observations.all_metrics());
     shared.emitter.emit(Event::ScenarioFinished {
-        scenario: planned.name(),
+        scenario: name.to_owned(),
         verdict,
         observations,
         took_ms,

@@ -286,3 +286,35 @@ pub fn images_of_tools_have_what_scripts_use() {
     let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));
     assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
 }
+
+/// A job that prints a byte that is not UTF-8 and fails, with these further fields of its container.
+fn failing_job(fields: &str) -> String {
+    let command = r#"[sh, -c, "printf 'a\\377b\\n'; echo last words; exit 1"]"#;
+    let pod =
+        format!("{{restartPolicy: Never, containers: [{{name: main, image: busybox, command: {command}, {fields}}}]}}");
+    format!(
+        "{{apiVersion: batch/v1, kind: Job, metadata: {{name: init}}, spec: {{backoffLimit: 0, template: {{spec: {pod}}}}}}}"
+    )
+}
+
+pub fn a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected() {
+    live_test::require_root();
+    let ended = ended(&Place::new(), &format!("{}---\n{}", shop("settings"), failing_job("")), "release.restart");
+    assert_says(&ended, 1, &["[deployment.ready] failed", "last words"]);
+    assert!(!ended.stderr.contains("[release.restart] failed"), "{}", ended.stderr);
+}
+
+pub fn a_failure_with_an_invented_value_names_it_and_is_inconclusive() {
+    live_test::require_root();
+    let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
+    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet invented", "vendor/license"]);
+}
+
+pub fn scenarios_without_a_cluster_need_no_programs() {
+    let place = Place::new();
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: 'patroni:3'}]}}";
+    std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
+    let mut command = place.command(&["run", "pod.yaml", "--only", "deployment.manifests", "--no-install"]);
+    let output = command.env("PATH", "/nowhere").output().expect("the program starts");
+    assert_says(&support::ended(output), 0, &["1 passed"]);
+}

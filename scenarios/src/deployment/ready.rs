@@ -17,7 +17,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{Delay, NotObserved};
+use gauntlet_core::finding::{Delay, NotObserved, StartupCause};
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::MistakeKind;
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
@@ -27,7 +27,8 @@ use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{
     Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, conformance, expectation, lint, names,
 };
-use gauntlet_engine::startup::last_lines;
+use gauntlet_engine::invented::unless_invented;
+use gauntlet_engine::startup::{self, last_lines};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
@@ -56,7 +57,7 @@ pub struct Ready;
 impl Scenario for Ready {
     fn info(&self) -> Info {
         Info {
-            name: "deployment.ready",
+            name: startup::SCENARIO,
             summary: "nothing is disturbed: every workload starts, stays ready and does not restart, and Services answer",
             needs: &[],
             cluster: ClusterNeed::Shared,
@@ -131,6 +132,7 @@ impl Scenario for Ready {
             let Some(result) = workload.result(ctx, &failed) else { continue };
             // A watch that was cut short cannot show that a promise holds.
             if !is_cut_short || result.outcome != Outcome::Held {
+                let result = unless_crashed_with_invented(ctx, watched, result).await;
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
             }
         }
@@ -141,6 +143,22 @@ impl Scenario for Ready {
         // The pod results count even if no client could send requests.
         asked.and(replicates.map(drop))
     }
+}
+
+/// A program may look ready before it rejects a value that Gauntlet invented.
+async fn unless_crashed_with_invented(ctx: &ScenarioContext, workload: &Workload, result: CheckResult) -> CheckResult {
+    let snapshot = ctx.view().snapshot();
+    // Higher codes are those of signals.
+    let has_exited = |crash: &Problem| matches!(crash.cause, StartupCause::CrashLoop { exit_code: Some(..128), .. });
+    let has_ended = matches!(result.finding, Finding::Restarts { .. } | Finding::NoLongerReady { .. });
+    let crash = workload.last_crash(&snapshot).filter(|crash| result.is_broken() && has_ended && has_exited(crash));
+    let Some(crash) = crash else { return result };
+    let invented = ctx.invented_values(&crash, &snapshot);
+    if invented.is_empty() {
+        return result;
+    }
+    let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
+    unless_invented(CheckResult { finding: not_started(crash, log, (false, vec![])), ..result }, invented)
 }
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
@@ -203,7 +221,8 @@ async fn check_running_jobs(ctx: &ScenarioContext) {
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
-            ctx.record(check.broken(not_started(problem, log, late)));
+            let invented = ctx.invented_values(&problem, &snapshot);
+            ctx.record(unless_invented(check.broken(not_started(problem, log, late)), invented));
         }
     }
     let snapshot = ctx.view().snapshot();
@@ -241,7 +260,15 @@ fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Set
 
 fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
     let Problem { pod, container, cause, .. } = problem;
-    Finding::NotStarted { pod, container, cause: Box::new(cause), log, may_be_too_early, delays }
+    Finding::NotStarted {
+        pod,
+        container,
+        cause: Box::new(cause),
+        log,
+        may_be_too_early,
+        delays: delays.into(),
+        invented: [].into(),
+    }
 }
 
 /// Judges a job that is still running at `age`. It is not judged if it is younger than `within` or is not awaited,

@@ -97,8 +97,8 @@ pub async fn collect(scope: Scope<'_>, folder: &Path, bounds: Bounds) -> Collect
         let mut tasks = stores::tasks(scope, &pods, &sink);
         tasks.extend(objects::tasks(&found, &sink));
         tasks.push(Task::new("the cluster's own view", own_view(scope, &found, &sink)));
-        tasks.extend(network::tasks(scope, &found, &pods, &sink));
         tasks.extend(logs::tasks(scope, &pods, &sink));
+        tasks.extend(network::tasks(scope, &found, &pods, &sink));
         let names: BTreeSet<String> = tasks.iter().map(|task| task.name.clone()).collect();
         *pending.lock().unwrap_or_else(PoisonError::into_inner) = names;
         let mut each = Vec::new();

@@ -2,8 +2,8 @@
 
 use super::problems::{Problem, statuses};
 use crate::provider::Cluster;
-use crate::ready::find;
 use crate::view::Snapshot;
+use gauntlet_core::finding::StartupCause;
 use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -40,13 +40,18 @@ pub async fn late_policies(cluster: &dyn Cluster) -> Vec<NetworkPolicy> {
 
 /// Whether the problem's container exited by itself so soon that one of `policies` may not have admitted its pod yet.
 pub fn may_be_too_early(problem: &Problem, snapshot: &Snapshot, policies: &[NetworkPolicy]) -> bool {
-    let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return false };
-    let pod = find(&snapshot.pods, (&problem.workload.namespace, pod));
-    pod.is_some_and(|pod| failed_early(pod, container) && policies.iter().any(|policy| concerns(policy, pod)))
+    gave_up_early(problem, snapshot).is_some_and(|pod| policies.iter().any(|policy| concerns(policy, pod)))
+}
+
+/// The problem's pod, if the problem is that its container failed at once, and not that it has been unready since.
+pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Option<&'a Pod> {
+    let has_failed = problem.is_crash() || matches!(problem.cause, StartupCause::JobFailed { .. });
+    let container = problem.container.as_ref().filter(|_| has_failed)?;
+    problem.pod_in(snapshot).filter(|pod| failed_early(pod, container))
 }
 
 /// Counted from the start of the pod's first container: policies have admitted a pod whose init containers took long.
-pub(super) fn failed_early(pod: &Pod, container: &str) -> bool {
+fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(first_start) = first_start(pod) else { return false };
     // Before the second restart the node waits for longer than policies take.
     let Some(status) = statuses(pod).find(|it| it.name == container && it.restart_count <= 1) else { return false };
@@ -95,7 +100,6 @@ fn matches(selector: &LabelSelector, labels: &BTreeMap<String, String>) -> bool 
 mod tests {
     use super::*;
     use crate::startup::Workload;
-    use gauntlet_core::finding::StartupCause;
     use serde_json::{Value, json};
     use std::sync::Arc;
 

@@ -1,14 +1,16 @@
 //! Which of the delays that a cluster has on purpose may be why a workload does not start.
 
-use super::admission::{failed_early, first_start, may_be_too_early};
-use super::problems::Problem;
+use super::DNS_CACHED_FOR;
+use super::admission::{first_start, gave_up_early, may_be_too_early};
+use super::problems::{Problem, statuses};
 use crate::provider::Cluster;
-use crate::ready::find;
 use crate::view::Snapshot;
+use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::ResourceExt;
+use std::time::Duration;
 
 /// The delays that may be the cause of this problem. `policies` are those that admit pods late.
 pub async fn met_delays(
@@ -26,29 +28,38 @@ pub async fn met_delays(
     }
     let slower = slower_start(&met, of_others);
     let is_too_early = may_be_too_early(problem, snapshot, policies);
-    met.retain(|delay| may_cause(delay.kind, &problem.cause, is_too_early));
+    let of_pod = problem.pod_in(snapshot).zip(problem.container.as_deref());
+    let retried_for = of_pod.and_then(|(pod, container)| retried_for(pod, container)).unwrap_or_default();
+    met.retain(|delay| may_cause(delay, &problem.cause, is_too_early, retried_for));
     met.extend(slower);
     met
 }
 
-/// A stale DNS answer or a late admission can make a program fail; a slow image pull only delays it. A pod's own start
-/// delay is too short to explain a missed deadline.
-fn may_cause(delay: DelayKind, cause: &StartupCause, is_too_early: bool) -> bool {
-    let is_late = matches!(cause, StartupCause::NotReady { .. });
-    let has_failed = matches!(cause, StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. });
-    match delay {
-        DelayKind::ImagePull => is_late,
-        DelayKind::DnsCache => is_late || has_failed,
-        DelayKind::PolicyAdmission => is_too_early,
-        DelayKind::PodStart => false,
+/// A delay explains no failure that has outlasted it. A stale DNS answer or a late admission can make a program fail; a
+/// slow image pull only delays it, and matters if it took a good part of the wait. A pod's own start delay is too short
+/// to explain a missed deadline.
+fn may_cause(delay: &Delay, cause: &StartupCause, is_too_early: bool, retried_for: Duration) -> bool {
+    match (delay.kind, cause) {
+        (DelayKind::ImagePull, StartupCause::NotReady { after_us, .. }) => delay.us >= after_us / 4,
+        (DelayKind::DnsCache, StartupCause::NotReady { after_us, .. }) => *after_us <= micros(DNS_CACHED_FOR),
+        (DelayKind::DnsCache, StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. }) => {
+            retried_for <= DNS_CACHED_FOR
+        }
+        (DelayKind::PolicyAdmission, _) => is_too_early,
+        _ => false,
     }
+}
+
+/// The time from the pod's creation to the last failed attempt of a container that was restarted.
+fn retried_for(pod: &Pod, container: &str) -> Option<Duration> {
+    let status = statuses(pod).find(|status| status.name == container && status.restart_count > 0)?;
+    let end = [&status.state, &status.last_state].into_iter().flatten().find_map(|it| it.terminated.as_ref())?;
+    Duration::try_from(end.started_at.as_ref()?.0.duration_since(pod.metadata.creation_timestamp.as_ref()?.0)).ok()
 }
 
 /// If the problem's container failed at once, the pods of its namespace that it may have expected to be running.
 fn overtaken(problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-    let (Some(pod), Some(container)) = (&problem.pod, &problem.container) else { return vec![] };
-    let pod = find(&snapshot.pods, (&problem.workload.namespace, pod));
-    let Some(pod) = pod.filter(|pod| failed_early(pod, container)) else { return vec![] };
+    let Some(pod) = gave_up_early(problem, snapshot) else { return vec![] };
     snapshot.pods.iter().filter(|other| overtook(pod, other)).map(|other| other.name_any()).collect()
 }
 
@@ -77,16 +88,21 @@ mod tests {
     #[test]
     fn only_delays_that_fit_the_failure_may_be_its_cause() {
         let message = String::new;
-        for (cause, is_too_early, expected) in [
-            (StartupCause::NotReady { after_us: 1, message: message() }, false, vec![ImagePull, DnsCache]),
-            (StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) }, false, vec![DnsCache]),
-            (StartupCause::JobFailed { message: message() }, false, vec![DnsCache]),
-            (StartupCause::JobFailed { message: message() }, true, vec![DnsCache, PolicyAdmission]),
-            (StartupCause::NotScheduled { message: message() }, false, vec![]),
+        let unready = |seconds: u64| StartupCause::NotReady { after_us: seconds * 1_000_000, message: message() };
+        let crash = || StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) };
+        for (cause, is_too_early, retried_for, expected) in [
+            (unready(10), false, 0, vec![ImagePull, DnsCache]),
+            (unready(60), false, 0, vec![]),
+            (crash(), false, 11, vec![DnsCache]),
+            (crash(), false, 70, vec![]),
+            (StartupCause::JobFailed { message: message() }, false, 0, vec![DnsCache]),
+            (StartupCause::JobFailed { message: message() }, true, 0, vec![DnsCache, PolicyAdmission]),
+            (StartupCause::NotScheduled { message: message() }, false, 0, vec![]),
         ] {
             let mut found = vec![ImagePull, DnsCache, PolicyAdmission, PodStart];
-            found.retain(|delay| may_cause(*delay, &cause, is_too_early));
-            assert_eq!(found, expected, "{cause:?}");
+            let delay = |kind| Delay { kind, of: String::new(), us: 3_000_000 };
+            found.retain(|kind| may_cause(&delay(*kind), &cause, is_too_early, Duration::from_secs(retried_for)));
+            assert_eq!(found, expected, "{cause:?} {retried_for}");
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::endless::endless;
 use super::problems::{Workload, statuses};
+use super::standstill::runs;
 use crate::images::{ENDS, PROGRAM};
 use crate::ready::{find, is_ready, job_condition, unmet_conditions};
 use crate::view::Snapshot;
@@ -49,6 +50,19 @@ impl Workload {
     /// A copy of the workload that, if it is a job, counts as up while it runs.
     pub fn without_end(&self) -> Self {
         Self { may_run_on: !self.is_serving(), ..self.clone() }
+    }
+
+    /// Whether others may be waiting for it: it is not up, or it is a job that runs, even if its end is not awaited.
+    pub fn is_pending(&self, snapshot: &Snapshot) -> bool {
+        let runs = self.may_run_on && !self.is_undecided(snapshot) && self.pods(snapshot).any(|pod| is_ready(pod));
+        runs || self.is_unready(snapshot)
+    }
+
+    /// The pod and container in which this job works, which may be an init container.
+    pub fn working(&self, snapshot: &Snapshot) -> Option<(String, String)> {
+        let mut pods = self.pods(snapshot).filter(|_| !self.is_serving());
+        let initial = |pod: &Pod| Some((pod.name_any(), statuses(pod).filter(|it| runs(it)).last()?.name.clone()));
+        self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| initial(pod)))
     }
 
     /// For how long this job has run, where it still does.
@@ -230,7 +244,7 @@ mod tests {
             let (snapshot, existing, start) =
                 (snapshot(&[("main", command, true)]), Existing::default(), Instant::now());
             let look = |workloads: &[Workload]| {
-                let mut startup = Startup::new(false);
+                let mut startup = Startup::new(false, Duration::from_secs(300));
                 assert!(startup.still(start, workloads, &snapshot, &existing).is_empty());
                 startup.still(start + Duration::from_secs(9), workloads, &snapshot, &existing)
             };

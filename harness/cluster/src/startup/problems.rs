@@ -34,6 +34,17 @@ pub struct Problem {
     pub cause: StartupCause,
 }
 
+impl Problem {
+    pub fn is_crash(&self) -> bool {
+        matches!(self.cause, StartupCause::CrashLoop { .. })
+    }
+
+    /// Its pod, if it has one that still exists.
+    pub fn pod_in<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Pod> {
+        find(&snapshot.pods, (&self.workload.namespace, self.pod.as_ref()?)).map(|pod| &**pod)
+    }
+}
+
 const RUN_PODS: [&str; 7] =
     ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];
 
@@ -301,7 +312,7 @@ impl Workload {
     }
 }
 
-fn has_succeeded(pod: &Pod) -> bool {
+pub(super) fn has_succeeded(pod: &Pod) -> bool {
     pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded")
 }
 

@@ -1,5 +1,6 @@
 //! When it is certain that a workload does not start.
 
+use super::standstill::ready_within;
 use super::*;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
@@ -47,7 +48,7 @@ fn seconds(seconds: u64) -> Duration {
 /// The causes that are certain after these observations, each at its second.
 fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)]) -> Vec<StartupCause> {
     let (workloads, start) = (both(), Instant::now());
-    let mut startup = Startup::new(is_simulated);
+    let mut startup = Startup::new(is_simulated, seconds(300));
     let mut found = Vec::new();
     for (at, container, is_db_ready) in looks {
         let snapshot = snapshot(container, *is_db_ready);
@@ -73,7 +74,7 @@ fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
 #[test]
 fn a_crash_loop_with_stale_dns_answers_is_certain_only_after_they_have_expired() {
     for (kind, expected) in [(DelayKind::DnsCache, Some(71)), (DelayKind::ImagePull, Some(11))] {
-        let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true));
+        let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true, seconds(300)));
         let met = [Delay { kind, of: "db.shop.svc".to_owned(), us: 9 }];
         let is_certain = |(at, restarts): &(u64, i32)| {
             let (now, snapshot) = (start + seconds(*at), snapshot(&waiting("CrashLoopBackOff", *restarts), true));
@@ -132,7 +133,7 @@ fn not_ready_reports_the_time_since_the_start() {
         json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": restarts,
             "state": {"running": {}}})
     };
-    let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true));
+    let (workloads, start, mut startup) = (both(), Instant::now(), Startup::new(true, seconds(300)));
     let mut look = |at, restarts| {
         startup.still(start + seconds(at), &workloads, &snapshot(&running(restarts), true), &Existing::default())
     };
@@ -149,7 +150,7 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
     };
     let is_found = |is_simulated, looks: &[(u64, i32)]| {
         let (workloads, start) = (both(), Instant::now());
-        let mut startup = Startup::new(is_simulated);
+        let mut startup = Startup::new(is_simulated, seconds(300));
         let found = looks.iter().map(|(at, restarts)| {
             startup.still(start + seconds(*at), &workloads, &snapshot(&running(*restarts), true), &Existing::default())
         });
@@ -301,4 +302,82 @@ fn a_failed_job_names_the_container_that_failed_last() {
     let found = problems(&[Workload::new("Job", "shop", "migrate")], &snapshot, &Existing::default());
     let places: Vec<_> = found.iter().map(|problem| (problem.pod.as_deref(), problem.container.as_deref())).collect();
     assert_eq!(places, [(Some("last"), Some("main"))]);
+}
+
+/// The state of the job `migrate`.
+#[derive(Clone, Copy)]
+enum Migration {
+    /// It runs, and its log ends with this line.
+    Runs(fn(u64) -> String),
+    /// So many pods have failed.
+    Failed(u8),
+    Complete,
+}
+
+/// Adds the job and its pods.
+fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
+    let pod = |number: u8, phase: &str, state: Value| {
+        let owner = json!({"apiVersion": "batch/v1", "kind": "Job", "name": "migrate", "uid": "u"});
+        let status =
+            json!({"name": "main", "image": "", "imageID": "", "ready": true, "restartCount": 0, "state": state});
+        let ready = json!({"type": "Ready", "status": if phase == "Running" { "True" } else { "False" }});
+        let pod = json!({"metadata": {"name": format!("migrate-{number}"), "namespace": "shop", "ownerReferences": [owner]},
+            "status": {"phase": phase, "conditions": [ready], "containerStatuses": [status]}});
+        Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
+    };
+    let mut job = json!({"metadata": {"name": "migrate", "namespace": "shop"}});
+    match migration {
+        Migration::Runs(_) => snapshot.pods.push(pod(0, "Running", json!({"running": {}}))),
+        Migration::Failed(pods) => snapshot.pods.extend((0..pods).map(|number| {
+            let end = json!({"exitCode": 1, "finishedAt": format!("2026-01-01T00:0{number}:00Z")});
+            pod(number, "Failed", json!({"terminated": end}))
+        })),
+        Migration::Complete => job["status"] = json!({"conditions": [{"type": "Complete", "status": "True"}]}),
+    }
+    snapshot.jobs.push(Arc::new(serde_json::from_value(job).unwrap()));
+    snapshot
+}
+
+/// The second at which the wait ends, if `web` crashes with the kubelet's back-off beside this job.
+fn fails_at(job: &Workload, migration: impl Fn(u64) -> Migration) -> Option<u64> {
+    let (workloads, existing) = ([both(), vec![job.clone()]].concat(), Existing::default());
+    let (mut startup, start) = (Startup::new(true, seconds(300)), Instant::now());
+    (0..300).find(|at| {
+        let restarts = [10, 30, 70, 150].iter().filter(|restart| *restart <= at).count();
+        let web = waiting("CrashLoopBackOff", i32::try_from(restarts).unwrap());
+        let (now, snapshot) = (start + seconds(*at), with_migration(snapshot(&web, true), migration(*at)));
+        if let Migration::Runs(line) = migration(*at) {
+            startup.read_log(now, job, &line(*at));
+        }
+        let problems = [problems(&workloads, &snapshot, &existing), retried_jobs(&workloads, &snapshot)].concat();
+        !startup.certain(now, &workloads, &snapshot, &problems).is_empty()
+            || !startup.still(now, &workloads, &snapshot, &existing).is_empty()
+    })
+}
+
+#[test]
+fn a_running_job_postpones_the_verdict_on_a_crash_only_while_it_may_be_working() {
+    let job = Workload::new("Job", "shop", "migrate");
+    for job in [job.without_end(), job] {
+        let beside = |line: fn(u64) -> String| fails_at(&job, |_| Migration::Runs(line));
+        assert_eq!(beside(|at| format!("T{at} attempt {at}: waiting for web")), Some(60));
+        assert_eq!(beside(|_| String::new()), Some(150));
+        assert_eq!(beside(|at| format!("T{at} still here")), Some(150));
+        assert_eq!(beside(|at| format!("T{at} applied migration {at}")), None);
+    }
+}
+
+#[test]
+fn a_program_that_crashes_gets_another_attempt_after_its_migration_however_long_its_back_off_is() {
+    let migration = |at| if at < 75 { Migration::Runs(|_| String::new()) } else { Migration::Complete };
+    assert_eq!(fails_at(&Workload::new("Job", "shop", "migrate"), migration), Some(150));
+}
+
+#[test]
+fn a_crash_is_certain_only_once_a_job_that_is_retried_keeps_failing_too() {
+    let job = Workload::new("Job", "shop", "migrate");
+    let failed = |at: u64| u8::try_from([0, 12, 34, 76].iter().filter(|retry| **retry <= at).count()).unwrap();
+    assert_eq!(fails_at(&job, |at| Migration::Failed(failed(at))), Some(76));
+    let succeeds = |at| if at < 76 { Migration::Failed(failed(at)) } else { Migration::Complete };
+    assert_eq!(fails_at(&job, succeeds), Some(150));
 }

@@ -138,8 +138,15 @@ mod tests {
             (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Broken),
         ] {
             let (pod, container, cause) = (None, None, Box::new(cause));
-            let finding =
-                Finding::NotStarted { pod, container, cause, log: vec![], may_be_too_early: false, delays: vec![] };
+            let finding = Finding::NotStarted {
+                pod,
+                container,
+                cause,
+                log: vec![],
+                may_be_too_early: false,
+                delays: [].into(),
+                invented: [].into(),
+            };
             let result = Check::new("a.b", "workload-starts", "p").broken(finding);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
             assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);

@@ -376,8 +376,9 @@ pub fn finding(finding: &Finding) -> String {
             ingress::tls_versions(found, *is_default, wanted.as_deref())
         }
         Finding::TimeoutsConfigured { reason } => ingress::timeouts_configured(*reason),
-        Finding::NotStarted { pod, container, cause, log, may_be_too_early, delays } => {
-            format!("{}{}", startup::detail(pod, container, cause, log), startup::late(*may_be_too_early, delays))
+        Finding::NotStarted { pod, container, cause, log, may_be_too_early, delays, invented } => {
+            let hints = [startup::invented(invented), startup::late(*may_be_too_early, delays)].concat();
+            format!("{}{hints}", startup::detail(pod, container, cause, log))
         }
         Finding::Conformance { properties, differences } => conformance(properties, differences),
         Finding::WithoutPods { us } => format!("none for {}", seconds(*us)),

@@ -158,7 +158,15 @@ fn a_program_that_may_have_been_too_early_has_a_hint_that_names_the_option() {
     for may_be_too_early in [true, false] {
         let cause = Box::new(gauntlet_core::finding::StartupCause::JobFailed { message: "exit code 1".into() });
         let (log, delays) = (vec![], vec![]);
-        let finding = Finding::NotStarted { pod: None, container: None, cause, log, may_be_too_early, delays };
+        let finding = Finding::NotStarted {
+            pod: None,
+            container: None,
+            cause,
+            log,
+            may_be_too_early,
+            delays: delays.into(),
+            invented: [].into(),
+        };
         let detail = detail(&check(names::WORKLOAD_STARTS).broken(finding));
         assert_eq!(detail.contains("\nhint: ") && detail.contains("--ideal"), may_be_too_early, "{detail}");
     }

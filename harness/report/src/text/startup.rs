@@ -14,6 +14,18 @@ pub fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
     if delays.is_empty() { general.to_owned() } else { format!("{general}\nhint: {}", delayed(delays)) }
 }
 
+/// The hint for a pod that may have failed because of values that Gauntlet invented.
+pub fn invented(values: &[String]) -> String {
+    if values.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nhint: the cause may be what Gauntlet invented for Secrets that the manifests lack: {}; add them to the \
+         manifests, or give their values in a contract (gauntlet init)",
+        list(values)
+    )
+}
+
 /// Names each delay with its duration, and the option that disables them.
 pub fn delayed(delays: &[Delay]) -> String {
     let causes = delays.iter().map(|Delay { kind, of, us }| match kind {
@@ -130,5 +142,11 @@ mod tests {
             detail(&pod, &container, &missing, &log[..1]),
             "web-0/main: ConfigMap settings does not exist\nstarting"
         );
+    }
+
+    #[test]
+    fn invented_values_are_named() {
+        assert_eq!(invented(&[]), "");
+        assert!(invented(&["db/user".into(), "tls".into()]).contains("the manifests lack: db/user and tls;"));
     }
 }

@@ -2,7 +2,9 @@
 
 use super::tries::{Effort, Target, Try};
 use gauntlet_core::event::{Event, Record};
+use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{CheckResult, Observations, Outcome, Situation, Verdict};
+use gauntlet_engine::startup;
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, Grade};
 use gauntlet_report::model::ScenarioOutcome;
@@ -38,7 +40,7 @@ fn is_without_fault(result: &CheckResult) -> bool {
 /// Grades each scenario of an attempt. `is_ended_early` means that the run was terminated once it was decided.
 pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -> Vec<Audited> {
     let graded = |scenario: &String| {
-        let (grade, why) = match (run.outcome(scenario), &one.target) {
+        let (grade, why) = match (deciding(run, scenario), &one.target) {
             (None, _) => {
                 let error = run.errors.first().map(|error| format!("error: {}", error.message.replace('\n', " ")));
                 (Grade::Unclear, error.unwrap_or_else(|| "it ended without a verdict".to_owned()))
@@ -54,6 +56,15 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
         Audited { scenario: scenario.clone(), mutant, grade, why, took, run }
     };
     one.scenarios.iter().map(graded).collect()
+}
+
+/// The scenario's outcome, or the failure to start for which it was skipped.
+fn deciding<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome> {
+    let outcome = run.outcome(scenario)?;
+    if outcome.verdict != (Verdict::Skipped { reason: SkipReason::NotStarted }) {
+        return Some(outcome);
+    }
+    run.outcomes.iter().rfind(|it| it.scenario.starts_with(startup::SCENARIO)).or(Some(outcome))
 }
 
 fn of_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
@@ -212,5 +223,15 @@ mod tests {
             assert_eq!(is_decided(&one(of_promise(Some("p"))), &records), expected, "{records:?}");
             assert!(!is_decided(&one(Target::Healthy), &records));
         }
+    }
+
+    #[test]
+    fn a_healthy_deployment_that_does_not_start_is_a_false_alarm() {
+        let mut run = finished(Verdict::Skipped { reason: SkipReason::NotStarted }, Observations::default());
+        let checks = vec![Check::new(startup::SCENARIO, "workload-starts", "p").broken(Finding::AsExpected)];
+        let mut failed = finished(Verdict::Failed, Observations { checks, ..Observations::default() }).outcomes;
+        failed[0].scenario = startup::SCENARIO.to_owned();
+        run.outcomes.extend(failed);
+        assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::FalseAlarm, "by workload-starts".to_owned()));
     }
 }

@@ -1,0 +1,40 @@
+//! Containers that have crashed, whether their node restarts them or their job creates another pod.
+
+use super::problems::{Problem, Workload, has_succeeded, statuses};
+use crate::ready::is_finished;
+use crate::view::Snapshot;
+use gauntlet_core::finding::StartupCause;
+use kube::ResourceExt;
+
+impl Workload {
+    /// The container of its pods that last exited with an error, even if it runs again.
+    pub fn last_crash(&self, snapshot: &Snapshot) -> Option<Problem> {
+        let containers = self.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)));
+        let ends = containers.filter_map(|(pod, status)| {
+            let end =
+                [&status.state, &status.last_state].into_iter().flatten().find_map(|it| it.terminated.as_ref())?;
+            (end.exit_code != 0).then_some((pod, status, end))
+        });
+        let (pod, status, end) = ends.max_by_key(|(.., end)| end.finished_at.as_ref().map(|at| at.0))?;
+        let cause = StartupCause::CrashLoop { restarts: status.restart_count, exit_code: Some(end.exit_code) };
+        Some(Problem { workload: self.clone(), pod: Some(pod.name_any()), container: Some(status.name.clone()), cause })
+    }
+}
+
+/// Jobs whose pods have all failed, and that will create another. Each pod after the first counts as a restart.
+pub fn retried_jobs(workloads: &[Workload], snapshot: &Snapshot) -> Vec<Problem> {
+    let is_retried = |job: &&Workload| {
+        !job.is_serving()
+            && job.is_unready(snapshot)
+            && !job.has_failed(snapshot)
+            && job.pods(snapshot).all(|pod| is_finished(pod) && !has_succeeded(pod))
+    };
+    let crash = |job: &Workload| {
+        let mut crash = job.last_crash(snapshot)?;
+        if let StartupCause::CrashLoop { restarts, .. } = &mut crash.cause {
+            *restarts = i32::try_from(job.pods(snapshot).count() - 1).unwrap_or(i32::MAX);
+        }
+        Some(crash)
+    };
+    workloads.iter().filter(is_retried).filter_map(crash).collect()
+}

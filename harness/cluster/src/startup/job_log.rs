@@ -1,0 +1,41 @@
+//! What the log of a running job shows: that it works, or that it only polls for something else.
+
+use std::collections::HashSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// What programs write, in lowercase, between attempts to reach something.
+const WAITS: [&str; 8] =
+    ["waiting", "retry", "refused", "unavailable", "not ready", "not yet", "no response", "timed out"];
+
+/// A job no longer polls once it has not written such a line for this long.
+const POLLS_WITHIN: Duration = Duration::from_secs(20);
+
+/// The log of one job over time.
+#[derive(Debug, Default)]
+pub(super) struct JobLog {
+    /// With their timestamps.
+    lines: HashSet<String>,
+    messages: HashSet<String>,
+    /// When it last wrote something new.
+    pub worked: Option<Instant>,
+    polled: Option<Instant>,
+}
+
+impl JobLog {
+    /// Takes note of the log's last lines, each of which begins with a timestamp.
+    pub fn read(&mut self, now: Instant, tail: &str) {
+        let new = tail.lines().filter(|line| self.lines.insert((*line).to_owned()));
+        let new: Vec<String> = new.filter_map(|line| Some(line.split_once(' ')?.1.to_lowercase())).collect();
+        if new.iter().any(|message| WAITS.iter().any(|word| message.contains(word))) {
+            self.polled = Some(now);
+        } else if new.iter().any(|message| !self.messages.contains(message)) {
+            (self.worked, self.polled) = (Some(now), None);
+        }
+        self.messages.extend(new);
+    }
+
+    pub fn polls(&self, now: Instant) -> bool {
+        self.polled.is_some_and(|polled| now - polled < POLLS_WITHIN)
+    }
+}

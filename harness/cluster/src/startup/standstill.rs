@@ -1,0 +1,168 @@
+//! Whether anything still makes progress that a failing program could be waiting for.
+//!
+//! Only what lasts is progress: a pod that became ready and then crashed has made none.
+
+use super::STILL_FOR;
+use super::job_log::JobLog;
+use super::problems::{Problem, Workload, has_succeeded, statuses};
+use crate::ready::{is_finished, is_ready};
+use crate::view::Snapshot;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod, Probe};
+use kube::ResourceExt;
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A pod's name, whether it is ready, and for each container whether it runs and how often it restarted.
+pub(super) type PodState = (String, bool, Vec<(bool, i32)>);
+
+/// Something that a workload has reached.
+#[derive(Debug, PartialEq, Eq, Hash)]
+enum Step {
+    /// It is up; a job has completed.
+    Up,
+    /// This pod serves or has succeeded.
+    Pod(String),
+    /// This init container of this pod has completed.
+    Initialized(String, String),
+}
+
+/// What was seen of one workload.
+#[derive(Debug, Default)]
+struct Seen {
+    /// Since when each step has held.
+    reached: HashMap<Step, Instant>,
+    /// By pod and container: the restart count, and when it was first seen.
+    attempts: HashMap<(String, String), (i32, Instant)>,
+    /// When the last attempt began that ended in a repeated crash.
+    failed_attempt: Option<Instant>,
+    /// The state of its pods, and since when they are in it.
+    state: Option<(Vec<PodState>, Instant)>,
+    log: JobLog,
+}
+
+/// Follows the progress of workloads.
+#[derive(Debug, Default)]
+pub(super) struct Standstill {
+    pub is_simulated: bool,
+    /// How long a running job may show no sign of work.
+    job_quiet_for: Duration,
+    /// Until then, programs may fail because of the cluster.
+    pub excused_until: Option<Instant>,
+    workloads: HashMap<Workload, Seen>,
+    begun: Option<Instant>,
+}
+
+impl Standstill {
+    pub fn new(is_simulated: bool, job_quiet_for: Duration) -> Self {
+        Self { is_simulated, job_quiet_for, ..Self::default() }
+    }
+
+    pub fn observe(&mut self, now: Instant, workloads: &[Workload], snapshot: &Snapshot) {
+        self.begun.get_or_insert(now);
+        for workload in workloads {
+            let (seen, steps) = (self.workloads.entry(workload.clone()).or_default(), steps(workload, snapshot));
+            seen.reached.retain(|step, _| steps.contains(step));
+            for step in steps {
+                seen.reached.entry(step).or_insert(now);
+            }
+            for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |it| (pod, it))) {
+                let current = (status.restart_count, now);
+                let attempt = seen.attempts.entry((pod.name_any(), status.name.clone())).or_insert(current);
+                if attempt.0 != status.restart_count {
+                    *attempt = current;
+                }
+            }
+            let state: Vec<PodState> = workload.pods(snapshot).map(|pod| pod_state(pod)).collect();
+            if seen.state.as_ref().is_none_or(|(before, _)| *before != state) {
+                seen.state = Some((state, now));
+            }
+        }
+    }
+
+    pub fn read_log(&mut self, now: Instant, job: &Workload, tail: &str) {
+        self.workloads.entry(job.clone()).or_default().log.read(now, tail);
+    }
+
+    /// Takes note that the current attempt of the problem's container has failed, as earlier ones did.
+    pub fn note_crash(&mut self, problem: &Problem) {
+        let seen = self.workloads.entry(problem.workload.clone()).or_default();
+        let attempt = problem.pod.clone().zip(problem.container.clone()).and_then(|key| seen.attempts.get(&key));
+        seen.failed_attempt = seen.failed_attempt.max(attempt.map(|(_, begun)| *begun));
+    }
+
+    /// When anything last made progress.
+    pub fn progress(&self) -> Option<Instant> {
+        let reached = self.workloads.values().flat_map(|seen| seen.reached.values().copied());
+        reached.chain(self.begun).chain(self.excused_until).max()
+    }
+
+    /// Whether a container of the workload has crashed again in an attempt that began after `moment`.
+    pub fn has_failed_after(&self, workload: &Workload, moment: Option<Instant>) -> bool {
+        self.workloads.get(workload).is_some_and(|seen| seen.failed_attempt > moment)
+    }
+
+    /// When the workload last changed, or its log showed work.
+    pub fn last_change(&self, workload: &Workload, snapshot: &Snapshot) -> Option<Instant> {
+        let seen = self.workloads.get(workload)?;
+        let worked = seen.log.worked.filter(|_| workload.endless_command(snapshot).is_none());
+        seen.state.as_ref().map(|(_, since)| *since).max(worked)
+    }
+
+    /// Whether a workload that is starting has had its time. On a real cluster images and programs may be slow to
+    /// start, so only a job that runs can stall there.
+    pub fn has_stalled(&self, now: Instant, workload: &Workload, snapshot: &Snapshot) -> bool {
+        let quiet = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
+        if workload.is_serving() {
+            let within = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
+            return self.is_simulated && quiet >= within;
+        }
+        let polls = self.workloads.get(workload).is_some_and(|seen| seen.log.polls(now));
+        let only_waits = polls || workload.endless_command(snapshot).is_some();
+        let within = if only_waits { STILL_FOR } else { self.job_quiet_for.max(STILL_FOR) };
+        (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(runs))) && quiet >= within
+    }
+}
+
+fn steps(workload: &Workload, snapshot: &Snapshot) -> HashSet<Step> {
+    let mut steps: HashSet<Step> = (!workload.is_pending(snapshot)).then_some(Step::Up).into_iter().collect();
+    for pod in workload.pods(snapshot) {
+        if has_succeeded(pod) || (workload.is_serving() && is_ready(pod)) {
+            steps.insert(Step::Pod(pod.name_any()));
+        }
+        if !is_finished(pod) {
+            let has_completed = |status: &&ContainerStatus| {
+                status.state.as_ref().and_then(|it| it.terminated.as_ref()).is_some_and(|end| end.exit_code == 0)
+            };
+            let initial = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
+            steps.extend(initial.filter(has_completed).map(|it| Step::Initialized(pod.name_any(), it.name.clone())));
+        }
+    }
+    steps
+}
+
+pub(super) fn runs(status: &ContainerStatus) -> bool {
+    status.state.as_ref().is_some_and(|state| state.running.is_some())
+}
+
+pub(super) fn pod_state(pod: &Pod) -> PodState {
+    (pod.name_any(), is_ready(pod), statuses(pod).map(|it| (runs(it), it.restart_count)).collect())
+}
+
+/// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.
+pub(super) fn ready_within(pod: &Pod) -> Duration {
+    let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
+    if !statuses.is_some_and(|statuses| statuses.iter().all(runs)) {
+        return STILL_FOR;
+    }
+    let seconds = |probe: &Probe| {
+        let failures = probe.period_seconds.unwrap_or(10).saturating_mul(probe.failure_threshold.unwrap_or(3));
+        u64::try_from(probe.initial_delay_seconds.unwrap_or(0).saturating_add(failures)).unwrap_or(0)
+    };
+    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let of_probes = containers.map(|container| {
+        let probes = [&container.startup_probe, &container.readiness_probe];
+        probes.into_iter().flatten().map(seconds).sum::<u64>()
+    });
+    Duration::from_secs(of_probes.max().unwrap_or(0)).max(STILL_FOR)
+}

@@ -1,0 +1,115 @@
+//! Values that Gauntlet invented for a deployment without a contract. A failure that they may have caused is not the
+//! deployment's.
+
+use crate::context::ScenarioContext;
+use crate::setup::System;
+use gauntlet_cluster::images::PROGRAM;
+use gauntlet_cluster::startup::Problem;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::contract::prerequisites::Prerequisites;
+use gauntlet_core::finding::StartupCause;
+use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::workload::{Needed, Workload};
+use gauntlet_core::{CheckResult, Finding, Outcome};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// Exit codes of a command that could not be run at all.
+const NOT_RUN: [i32; 3] = [126, 127, 128];
+
+impl System {
+    /// The invented values that may be the cause of a problem. The values of a contract are its author's.
+    pub(crate) fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
+        let may_be_cause = !self.has_own_contract()
+            && may_depend_on_values(&problem.cause)
+            && problem.workload.endless_command(snapshot).is_none();
+        let pod = problem.pod_in(snapshot).filter(|_| may_be_cause);
+        let used = |pod| used(&self.contract.prerequisites, json!(pod), problem.container.as_deref());
+        pod.map_or_else(Vec::new, used)
+    }
+}
+
+impl ScenarioContext {
+    /// The values that Gauntlet invented and that may be the cause of a problem: see [`unless_invented`].
+    pub fn invented_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
+        self.release.system.invented_values(problem, snapshot)
+    }
+}
+
+/// Names these invented values in the result on a workload that does not start, whose outcome is then unknown.
+pub fn unless_invented(mut result: CheckResult, values: Vec<String>) -> CheckResult {
+    if let (Finding::NotStarted { invented, .. }, false) = (&mut result.finding, values.is_empty()) {
+        (*invented, result.outcome) = (values.into(), Outcome::Unknown);
+    }
+    result
+}
+
+/// If invented values may keep one workload from starting, the programs of the others may only be waiting for it.
+pub(crate) fn excuse_dependents(results: &mut [CheckResult]) {
+    if !results.iter().any(|it| matches!(&it.finding, Finding::NotStarted { invented, .. } if !invented.is_empty())) {
+        return;
+    }
+    for result in results {
+        if matches!(&result.finding, Finding::NotStarted { cause, .. } if may_depend_on_values(cause)) {
+            result.outcome = Outcome::Unknown;
+        }
+    }
+}
+
+/// Whether a program ran and failed.
+fn may_depend_on_values(cause: &StartupCause) -> bool {
+    match cause {
+        StartupCause::CrashLoop { exit_code, .. } => !exit_code.is_some_and(|code| NOT_RUN.contains(&code)),
+        cause => matches!(cause, StartupCause::JobFailed { .. } | StartupCause::NotReady { .. }),
+    }
+}
+
+/// The prerequisites that a pod uses, as `secret/key` or `secret`: any container may pass them on to the one that
+/// failed. A stand-in reads none.
+fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
+    let manifest = Manifest { object: pod, file: String::new() };
+    let Some(pod) = Workload::of_pod(&manifest) else { return vec![] };
+    if pod.all_containers().any(|it| it["name"].as_str() == failed && it["command"][0] == PROGRAM) {
+        return vec![];
+    }
+    let secrets = prerequisites.secrets.iter().map(|it| (it.namespace.as_str(), it.name.as_str()));
+    let certificates = prerequisites.certificates.iter().map(|it| (it.namespace.as_str(), it.secret.as_str()));
+    let invented: Vec<(&str, &str)> = secrets.chain(certificates).collect();
+    let name = |it: Needed<'_>| it.key.map_or_else(|| it.name.to_owned(), |key| format!("{}/{key}", it.name));
+    let used = pod.secrets().filter(|needed| invented.contains(&(pod.namespace, needed.name)));
+    used.map(name).collect::<BTreeSet<String>>().into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_core::{Check, yaml};
+
+    #[test]
+    fn only_invented_values_that_a_real_program_gets_are_named() {
+        let text = "{namespaces: [shop], secrets: [{name: db, namespace: shop, values: {user: {literal: a}}}],
+            certificates: [{secret: tls, namespace: shop, authority: a, commonName: a, usage: [server]}]}";
+        let prerequisites: Prerequisites = yaml::parse("p", text).unwrap();
+        for (namespace, command, expected) in
+            [("shop", "postgres", &["db/user", "tls"][..]), ("shop", PROGRAM, &[]), ("other", "postgres", &[])]
+        {
+            let env = ["db", "given"].map(|name| json!({"valueFrom": {"secretKeyRef": {"name": name, "key": "user"}}}));
+            let pod = json!({"kind": "Pod", "metadata": {"name": "db-0", "namespace": namespace}, "spec": {
+                "containers": [{"name": "main", "command": [command], "env": env}],
+                "volumes": [{"secret": {"secretName": "tls"}}]}});
+            assert_eq!(used(&prerequisites, pod, Some("main")), expected, "{namespace} {command}");
+        }
+    }
+
+    #[test]
+    fn an_invented_value_excuses_programs_that_failed_and_nothing_else() {
+        let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(Finding::not_started(cause));
+        let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
+        for (values, is_excused) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
+            let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
+            let mut results = [unless_invented(crash(1), values), crash(1), crash(127), missing];
+            excuse_dependents(&mut results);
+            assert_eq!(results.map(|it| it.outcome == Outcome::Unknown), [is_excused, is_excused, false, false]);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Reads logs while a deployment starts: those of crashing containers for the user, who need not wait for the verdict
+//! to see them, and those of running jobs for signs of progress.
+
+use crate::startup::{Start, last_lines};
+use gauntlet_cluster::Progress;
+use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::startup::{Startup, Workload};
+use gauntlet_cluster::view::Snapshot;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The time from a first crash until its log is shown. Many healthy programs are up by their second attempt.
+const SHOWN_AFTER: Duration = Duration::from_secs(20);
+
+/// The interval between two looks at the logs of jobs.
+const JOBS_READ_EVERY: Duration = Duration::from_secs(5);
+
+/// Lines of a job's log that one look reads.
+const JOB_LINES: i64 = 5;
+
+/// What has been read so far.
+#[derive(Default)]
+pub(crate) struct StartLogs {
+    first_crashes: BTreeMap<Workload, Instant>,
+    shown: BTreeSet<Workload>,
+    jobs_read: Option<Instant>,
+}
+
+impl StartLogs {
+    /// Shows the last log lines of each workload that has crashed and is still not up, once.
+    pub async fn show_crashes(&mut self, start: &Start<'_>, snapshot: &Snapshot, progress: &dyn Progress) {
+        for workload in start.workloads.iter().filter(|workload| workload.is_pending(snapshot)) {
+            let Some(crash) = workload.last_crash(snapshot) else { continue };
+            let first = self.first_crashes.entry(workload.clone()).or_insert_with(Instant::now);
+            if first.elapsed() < SHOWN_AFTER || !self.shown.insert(workload.clone()) {
+                continue;
+            }
+            let lines = last_lines(start.cluster.access(), snapshot, start.redactor, &crash).await;
+            let log =
+                if lines.is_empty() { " has no log".to_owned() } else { format!(" wrote:\n  {}", lines.join("\n  ")) };
+            let place = [crash.pod, crash.container].into_iter().flatten().collect::<Vec<String>>().join("/");
+            progress.note(&format!("{} has crashed and is not up yet; {place}{log}", workload.name));
+        }
+    }
+
+    /// Passes the ends of the logs of running jobs to `startup`.
+    pub async fn read_jobs(&mut self, start: &Start<'_>, snapshot: &Snapshot, startup: &mut Startup) {
+        if self.jobs_read.is_some_and(|at| at.elapsed() < JOBS_READ_EVERY) {
+            return;
+        }
+        self.jobs_read = Some(Instant::now());
+        for job in start.workloads {
+            let Some((pod, container)) = job.working(snapshot) else { continue };
+            let place = ContainerRef { namespace: &job.namespace, pod: &pod, container: &container };
+            match exec::logs(start.cluster.access(), place, false, Some(JOB_LINES)).await {
+                Ok(tail) => startup.read_log(Instant::now(), job, &tail),
+                // The job then has the time of one that writes nothing.
+                Err(error) => tracing::debug!(%error, "the log of {place} cannot be read"),
+            }
+        }
+    }
+}
