@@ -229,13 +229,13 @@ mod tests {
 
     #[test]
     fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
-        let open = |is_delayed: bool| -> Decision { Err((is_delayed, Finding::message("late"))) };
+        let open = |is_delayed: bool| (is_delayed, Finding::message("late"));
         for (low, high, outcome) in [
             (Ok(false), Ok(true), Outcome::Held),
-            (Ok(true), open(false), Outcome::Broken),
+            (Ok(true), Err(open(false)), Outcome::Broken),
             (Ok(false), Ok(false), Outcome::Broken),
-            (Ok(false), open(true), Outcome::NotJudged),
-            (open(true), open(false), Outcome::Unknown),
+            (Ok(false), Err(open(true)), Outcome::NotJudged),
+            (Err(open(true)), Err(open(false)), Outcome::Unknown),
         ] {
             let check = Check::new("autoscaler.load", names::THRESHOLDS, "p");
             assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
