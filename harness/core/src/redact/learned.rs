@@ -2,7 +2,7 @@
 //! that are not secrets.
 
 use super::object::{self, Seen};
-use super::shape;
+use super::{keys, shape};
 use serde_json::Value;
 
 /// The secrets, candidate secrets and names found in a set of objects.
@@ -44,6 +44,8 @@ impl Learned {
         if object::is_secret(object) {
             self.secrets.extend(entries(object));
         }
+        let keys = object::settings(object).into_iter().flat_map(|(name, value)| keys::found(name, &value));
+        self.candidates.extend(keys.map(|value| Candidate { value, is_sure: true }));
         // Uses the same traversal as redaction, so that exactly the redacted values are learned.
         object::walk(&mut object.clone(), &mut |seen, text| {
             let (values, is_sure) = match seen {
@@ -69,6 +71,10 @@ impl Learned {
                             Value::String(name),
                         ) => {
                             self.names.push(name.clone());
+                        }
+                        // Its tag may be a commit id.
+                        ("image", Value::String(image)) => {
+                            self.names.extend(image.split([':', '@']).chain([image.as_str()]).map(str::to_owned));
                         }
                         ("data" | "stringData", Value::Object(entries)) => self.names.extend(entries.keys().cloned()),
                         ("labels" | "matchLabels", Value::Object(labels)) => {

@@ -6,6 +6,7 @@
 //! - [`object`]: secrets identified by their position in an object
 //! - [`shape`], [`patterns`], [`blocks`], [`url`], [`sentences`], [`pairs`]: secrets identified by pattern
 //! - [`names`], [`harmless`]: names that indicate a secret, and values that are exempt
+//! - [`keys`]: values of variables and ConfigMaps that look like keys
 //! - [`plain`]: high-confidence detection of plaintext secrets, for findings about manifests
 //! - [`learned`]: extracts secrets from objects, so that they are recognized elsewhere
 //! - [`known`]: finds known values in any text
@@ -16,6 +17,7 @@
 mod blocks;
 mod forms;
 mod harmless;
+mod keys;
 mod known;
 mod learned;
 mod names;

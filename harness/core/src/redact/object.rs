@@ -1,6 +1,7 @@
 //! Secrets identified by their position in a Kubernetes object.
 
 use super::{REDACTED, harmless, names, sentences, shape};
+use crate::manifests::list;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value};
@@ -145,6 +146,25 @@ fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut V
     } else if !harmless::is_reference(string) && (is_sure || !harmless::is_key_file(string)) {
         visit(Seen::Secret { is_sure }, string);
     }
+}
+
+/// The name and value of each entry of a ConfigMap and of each variable in an `env`, at any depth.
+pub fn settings(object: &Value) -> Vec<(&str, String)> {
+    let is_map = object["kind"] == "ConfigMap" || (object["kind"].is_null() && !is_secret(object));
+    let entries = |field: &str| {
+        let entries = object[field].as_object().filter(|_| is_map).into_iter().flatten();
+        entries.filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)))
+    };
+    let decoded = |encoded: &str| String::from_utf8(STANDARD.decode(encoded).ok()?).ok();
+    let mut found: Vec<(&str, String)> = entries("data").map(|(name, value)| (name, value.to_owned())).collect();
+    found.extend(entries("binaryData").filter_map(|(name, encoded)| Some((name, decoded(encoded)?))));
+    let mut open = vec![object];
+    while let Some(value) = open.pop() {
+        let variables = list(value, "env").filter_map(|it| Some((it["name"].as_str()?, it["value"].as_str()?)));
+        found.extend(variables.map(|(name, value)| (name, value.to_owned())));
+        open.extend(value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten()));
+    }
+    found
 }
 
 /// Visits a ConfigMap's `binaryData`, decoding the values that are UTF-8 text.

@@ -29,12 +29,16 @@ static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
 
 /// The random-looking words of a document.
 pub fn of(document: &str) -> impl Iterator<Item = &str> {
-    let is_end = |letter: char| letter.is_whitespace() || "\"'`,;<>{}[]()|&?\\".contains(letter);
     document.split(is_end).filter_map(|word| values(word).filter(|value| is_random(value)).last())
 }
 
+/// Whether a character ends a word.
+pub fn is_end(letter: char) -> bool {
+    letter.is_whitespace() || "\"'`,;<>{}[]()|&?\\".contains(letter)
+}
+
 /// The word, then what follows each name in it: `name=value`, `host:port:user:value`.
-fn values(word: &str) -> impl Iterator<Item = &str> {
+pub fn values(word: &str) -> impl Iterator<Item = &str> {
     let is_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.-*".contains(&byte));
     std::iter::successors(Some(word), move |word| {
         word.split_once(['=', ':']).filter(|(name, _)| is_name(name) && !is_random(name)).map(|(_, value)| value)

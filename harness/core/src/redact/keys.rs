@@ -1,0 +1,154 @@
+//! Values in variables and ConfigMaps that look like keys, whatever they are called. Digests and commit ids are none.
+
+use super::tokens;
+use regex::Regex;
+use std::sync::LazyLock;
+
+fn compiled(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("the pattern is a constant of this module")
+}
+
+/// Public, though random: certificates and public keys, and digests after the name of their algorithm.
+static PUBLIC: LazyLock<Regex> = LazyLock::new(|| {
+    compiled(concat!(
+        r"-----BEGIN (?:CERTIFICATE|PUBLIC KEY)-----[^-]*-----END [A-Z ]+-----",
+        r"|sha(?:256:[0-9a-f]{64}|512:[0-9a-f]{128})",
+    ))
+});
+
+/// A word, capitals or digits: names consist of few long pieces, and keys of many short ones.
+static PIECE: LazyLock<Regex> = LazyLock::new(|| compiled("[A-Z]?[a-z]+|[A-Z]+|[0-9]+"));
+
+static UUID: LazyLock<Regex> = LazyLock::new(|| compiled("^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"));
+
+/// Words near a hexadecimal number that make it a commit id or a digest.
+const OF_VERSIONS: [&str; 17] = [
+    "build", "checksum", "commit", "commits", "digest", "git", "github", "image", "ref", "release", "rev", "revision",
+    "sha", "source", "tag", "vcs", "version",
+];
+
+/// Words anywhere in a name after which less randomness makes a key.
+const OF_SECRETS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
+
+/// The keys in the value of a variable, or in the entry of a ConfigMap, with this name.
+pub fn found(name: &str, value: &str) -> Vec<String> {
+    let value = PUBLIC.replace_all(value, " ");
+    let is_announced = has_word(name, &OF_SECRETS) && !value.contains(char::is_whitespace);
+    let mut keys = Vec::new();
+    for line in value.lines() {
+        let is_version = || !is_announced && [name, line].iter().any(|text| has_word(text, &OF_VERSIONS));
+        let is_key = |word: &&str| {
+            let mut runs = word.split(|letter: char| !letter.is_ascii_alphanumeric());
+            UUID.is_match(word)
+                || (is_announced && tokens::is_random(word))
+                || runs.any(|run| if is_hex(run) { run.len() >= 16 && !is_version() } else { is_random(run) })
+                || is_random_with_marks(word)
+        };
+        keys.extend(line.split(tokens::is_end).flat_map(candidates).filter(is_key).map(str::to_owned));
+    }
+    keys
+}
+
+/// The parts of an address or path, so that the rest stays readable; or else the word without the names before it.
+fn candidates(word: &str) -> Vec<&str> {
+    if word.contains("://") || tokens::is_ordinary(word) {
+        return word.split(['/', ':', '@', '=', '.', '#']).collect();
+    }
+    let is_padding = |value: &&str| value.bytes().all(|byte| byte == b'=');
+    tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
+}
+
+fn has_word(text: &str, words: &[&str]) -> bool {
+    PIECE.find_iter(text).any(|piece| words.iter().any(|word| word.eq_ignore_ascii_case(piece.as_str())))
+}
+
+fn is_hex(run: &str) -> bool {
+    run.bytes().all(|byte| byte.is_ascii_hexdigit()) && run.bytes().any(|byte| byte.is_ascii_alphabetic())
+}
+
+/// Whether letters and digits alternate as they do in no name, amount or time.
+fn is_random(run: &str) -> bool {
+    if run.len() < 10 || run.bytes().filter(u8::is_ascii_alphabetic).count() < 4 {
+        return false;
+    }
+    let pieces: Vec<&str> = PIECE.find_iter(run).map(|piece| piece.as_str()).collect();
+    let numbers = pieces.iter().filter(|piece| piece.starts_with(|letter: char| letter.is_ascii_digit())).count();
+    match numbers {
+        0 | 1 => pieces.len() >= 5 && 3 * pieces.len() > run.len(),
+        _ => 5 * pieces.len() >= run.len(),
+    }
+}
+
+/// Whether a word is a key that marks break into short runs, such as `x7-Kq!2mW_9z`.
+fn is_random_with_marks(word: &str) -> bool {
+    let classes: [fn(&u8) -> bool; 3] = [u8::is_ascii_lowercase, u8::is_ascii_uppercase, u8::is_ascii_digit];
+    if word.len() < 10 || word.starts_with(['$', '%']) || !classes.iter().all(|is| word.as_bytes().iter().any(is)) {
+        return false;
+    }
+    let letters: String = word.chars().filter(char::is_ascii_alphanumeric).collect();
+    !tokens::is_ordinary(word) && is_random(&letters) && 3 * PIECE.find_iter(word).count() > letters.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Redactor;
+    use serde_json::json;
+
+    const COMMIT: &str = "3f786850e387550fdab836ed7e6dc881de23001b";
+    const DIGEST: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
+
+    /// The value as it is shown in a variable, in a ConfigMap and in a log.
+    fn shown(name: &str, value: &str) -> [String; 3] {
+        let pod = json!({"kind": "Pod", "spec": {"containers": [{"env": [{"name": name, "value": value}]}]}});
+        let map = json!({"kind": "ConfigMap", "data": {name: value}});
+        let of = |object: &serde_json::Value, place: &str| {
+            let redactor = Redactor::default();
+            redactor.learn([object]);
+            (redactor.object(object.clone()).pointer(place).unwrap().as_str().unwrap().to_owned(), redactor.text(value))
+        };
+        let ((variable, log), (entry, _)) =
+            (of(&pod, "/spec/containers/0/env/0/value"), of(&map, &format!("/data/{name}")));
+        [variable, entry, log]
+    }
+
+    #[test]
+    fn keys_are_redacted_whatever_they_are_called() {
+        for (name, around, key) in [
+            ("MAIL", "{}", "Harbour41Vx88kQ2"),
+            ("MAIL", "{}", "k3j9x0q7w2m5z8r1"),
+            ("MAIL", "{}", "qZxWvRtNpLkJhGfD"),
+            ("MAIL", "{}", "x7-Kq!2mW_9zP4"),
+            ("MAIL", "{}", "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg="),
+            ("MAIL", "{}", "7c9e6679-7425-40de-944b-e07fc1f90ae7"),
+            ("SHARED", "{}", COMMIT),
+            ("SIGNING", "{}", DIGEST),
+            ("PASSWORD_OF_MAIL", "{}", "harbour2024x"),
+            ("users.txt", "\"app\" \"{}\"\n", "Harbour41Vx88kQ2"),
+            ("app.ini", "[mail]\nword={}\nport=25", "Harbour41Vx88kQ2"),
+            ("HOOK", "https://hooks.example.org/in/{}", "Zk27QpLmVx3n"),
+        ] {
+            for shown in shown(name, &around.replace("{}", key)) {
+                assert_eq!(shown, around.replace("{}", "REDACTED"), "{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn digests_commit_ids_and_settings_stay_readable() {
+        for (name, value) in [
+            ("SIDECAR", format!("example.org/shop/web:1.2@sha256:{DIGEST}").as_str()),
+            ("GIT_COMMIT", COMMIT),
+            ("APP_VERSION", &format!("1.4.0-{COMMIT}")),
+            ("app.yaml", &format!("revision: {COMMIT}")),
+            ("FROM", "3f78685"),
+            ("JAVA_OPTS", "-Xmx512m -XX:MaxRAMPercentage=75.0 -XX:+UseG1GC -Dlog4j2.formatMsgNoLookups=true"),
+            ("CIPHERS", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256:ECDHE-RSA-AES256-GCM-SHA384"),
+            ("PEERS", "redis-0.redis.shop.svc.cluster.local:6379,s3.eu-central-1.amazonaws.com"),
+            ("SINCE", "2026-01-02T03:04:05Z 20260102T030405Z 1h30m15s"),
+            ("rules", "X509KeyPair http_2xx_total base64decode ServiceAccountName"),
+            ("ca.crt", "-----BEGIN CERTIFICATE-----\nMIIB4zCCAYmgAwIBAgIUQ7x9\n-----END CERTIFICATE-----\n"),
+        ] {
+            assert_eq!(shown(name, value), [value; 3], "{name}");
+        }
+    }
+}
