@@ -1,4 +1,5 @@
-//! Excerpts of diagnostics files for events: just enough to read a report without the run's folder.
+//! Excerpts of diagnostics files for events: just enough to read a report without the run's folder. Files of whole
+//! objects have none: pages are passed on, and no redaction recognises every secret in a manifest.
 
 use gauntlet_core::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;
@@ -41,7 +42,7 @@ fn shares(files: &[(PathBuf, u64)]) -> Vec<u64> {
         left -= *share;
     }
     left += TOTAL_LIMIT / 2;
-    for (share, (_, bytes)) in shares.iter_mut().zip(files) {
+    for (share, (_, bytes)) in shares.iter_mut().zip(files).filter(|(_, (path, _))| !has_objects(path)) {
         let more = (*bytes).min(FILE_LIMIT).saturating_sub(*share).min(left);
         *share += more;
         left -= more;
@@ -49,12 +50,18 @@ fn shares(files: &[(PathBuf, u64)]) -> Vec<u64> {
     shares
 }
 
-/// Whether the file is the summary, a store's status, or a list of events or pods.
+/// Whether the file is the summary, a store's status, or the list of events.
 fn is_important(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
-    let of_stores = path.parent().and_then(Path::file_name).is_some_and(|folder| folder == "stores");
-    let named = name == "summary.txt" || name == "events.txt";
-    of_stores || named || [".events.json", ".pods.json"].iter().any(|end| name.ends_with(end))
+    is_in(path, "stores") || name == "summary.txt" || name == "events.txt"
+}
+
+fn has_objects(path: &Path) -> bool {
+    is_in(path, "objects") || path.ends_with("objects.json")
+}
+
+fn is_in(path: &Path, folder: &str) -> bool {
+    path.parent().is_some_and(|parent| parent.ends_with(folder))
 }
 
 fn below(run: &Path, folder: &Path) -> Vec<PathBuf> {
@@ -141,9 +148,9 @@ mod tests {
         };
         let few = [
             ("e/logs/a.log", 200),
-            ("e/objects/cordum.events.json", 100),
-            ("e/objects/cordum.pods.json", 200),
-            ("e/objects/cordum.services.json", 30),
+            ("e/events.txt", 100),
+            ("e/stores/nats.txt", 200),
+            ("e/versions.txt", 30),
             ("e/stores/redis.txt", 60),
             ("e/summary.txt", 3),
         ];
@@ -155,5 +162,17 @@ mod tests {
         assert_eq!(given[..7], [128, 128, 128, 128, 128, 128, 24], "half of 1536 is left to the others");
         assert_eq!(given.last(), Some(&24));
         assert!(given.iter().sum::<u64>() <= TOTAL_LIMIT / KIB, "{given:?}");
+    }
+
+    #[test]
+    fn whole_objects_are_listed_without_an_excerpt() {
+        let run = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(run.path().join("e/objects")).unwrap();
+        for name in ["e/objects.json", "e/objects/shop.pods.json"] {
+            std::fs::write(run.path().join(name), "[]\n").unwrap();
+        }
+        let files = files(run.path(), Path::new("e"), &mut BTreeSet::new());
+        let shown: Vec<_> = files.iter().map(|file| (file.excerpt.as_str(), file.cut, file.bytes)).collect();
+        assert_eq!(shown, [("", true, 3); 2]);
     }
 }
