@@ -5,7 +5,8 @@ use crate::suggest;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
-use serde_saphyr::Error;
+use serde_saphyr::{DuplicateKeyPolicy, Error};
+use std::borrow::Cow;
 use std::ops::Deref;
 
 /// Parses one document. Unknown keys are refused by the types (`deny_unknown_fields`), duplicate keys here.
@@ -16,22 +17,86 @@ pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Probl
     serde_saphyr::from_str(text).map_err(|error| Box::new(problem(file, &error)))
 }
 
-/// Parses a stream of documents as `kubectl` does: numbers such as `0755` are octal, empty documents are skipped, and
-/// `List` objects are flattened.
+/// Parses a stream of documents as `kubectl` does: numbers such as `0755` are octal, the last of two equal keys counts,
+/// JSON objects need no separator, empty documents are skipped, and `List` objects are flattened.
 ///
 /// # Errors
-/// As [`parse`].
+/// As [`parse`]; or the documents are too large once their aliases are expanded.
 pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
-    let options = serde_saphyr::options! { legacy_octal_numbers: true };
-    let documents: Vec<Value> =
-        serde_saphyr::from_multiple_with_options(text, options).map_err(|error| Box::new(problem(file, &error)))?;
+    let text = text.trim_start_matches('\u{feff}');
+    let json = || serde_json::Deserializer::from_str(text).into_iter().collect::<Result<Vec<Value>, _>>().ok();
+    let documents = match text.trim_start().starts_with('{').then(json).flatten() {
+        Some(documents) => documents,
+        None => documents(text).map_err(|error| Box::new(problem(file, &error)))?,
+    };
     Ok(documents.into_iter().filter(|document| !document.is_null()).flat_map(listed).collect())
+}
+
+fn documents(text: &str) -> Result<Vec<Value>, Error> {
+    // Each repair parses the text again.
+    let repairs = ((32 << 20) / (text.len() + 1)).clamp(4, 1_000);
+    let parsed = |text: &str| serde_saphyr::from_multiple_with_options(text, of_manifests());
+    let (mut text, mut result) = (Cow::Borrowed(text), parsed(text));
+    for _ in 0..repairs {
+        let Some(better) = result.as_ref().err().and_then(|error| repaired(&text, error)) else { break };
+        result = parsed(&better);
+        text = Cow::Owned(better);
+    }
+    result
+}
+
+/// The library's default limits suit a configuration file. These leave room for the CRDs of several large operators.
+fn of_manifests() -> serde_saphyr::Options {
+    serde_saphyr::options! {
+        legacy_octal_numbers: true,
+        duplicate_keys: DuplicateKeyPolicy::LastWins,
+        emit_comments: false,
+        budget: serde_saphyr::budget! {
+            max_documents: 100_000,
+            max_nodes: 2_000_000,
+            max_events: 4_000_000,
+            max_depth: 100,
+            enforce_alias_anchor_ratio: false,
+        },
+    }
+}
+
+/// The text changed so that the library reads at the place of this error what `kubectl` reads there.
+fn repaired(text: &str, error: &Error) -> Option<String> {
+    let error = error.without_snippet();
+    let offset = usize::try_from(error.location()?.span().offset()).ok()?;
+    let (before, after) = text.split_at(text.char_indices().nth(offset)?.0);
+    let says = |part: &str| error.to_string().contains(part);
+    match error {
+        // A commit id such as `123e4567` is too large for a number, and so a string.
+        Error::NonFiniteFloat { value, .. } if value.contains(|letter: char| letter.is_ascii_digit()) => {
+            Some(format!("{before}'{value}'{}", after.strip_prefix(value.as_str())?))
+        }
+        // Blanks at the start of such a line are no part of the string.
+        _ if says("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
+        _ if says("comments must be separated") => Some(format!("{before} {after}")),
+        // As in `[kubectl, apply, -f, -]`.
+        _ if says("plain scalar cannot start with '-'") => Some(format!("{before}'-'{}", after.strip_prefix('-')?)),
+        _ if says("unknown escape character") => {
+            let mut letters = after.strip_prefix('"')?.char_indices();
+            let at = loop {
+                match letters.next()? {
+                    (_, '"') => return None,
+                    (at, '\\') if letters.next()?.1 == '\'' => break at + 1,
+                    _ => {}
+                }
+            };
+            Some(format!("{before}{}{}", &after[..at], &after[at + 1..]))
+        }
+        _ => None,
+    }
 }
 
 /// The document itself, or the items of a `List`. Items of a typed list inherit its kind and API version.
 fn listed(mut document: Value) -> Vec<Value> {
     let kind = document["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
-    let (Some(kind), true) = (kind, document["items"].is_array()) else { return vec![document] };
+    let is_empty = kind.as_deref() == Some("") && document["items"].is_null();
+    let (Some(kind), true) = (kind, document["items"].is_array() || is_empty) else { return vec![document] };
     let version = document["apiVersion"].clone();
     let Value::Array(items) = document["items"].take() else { return vec![] };
     let whole = |mut item: Value| {
@@ -99,8 +164,12 @@ pub fn problem(file: &str, error: &Error) -> Problem {
     Problem { file: file.to_owned(), line, column, message, suggestion }
 }
 
+const TOO_LARGE: &str = "it is too large or too deeply nested once its aliases are expanded";
+
 /// Fragments of parser errors, and the messages shown to the user instead.
-const PARSER: [(&str, &str); 12] = [
+const PARSER: [(&str, &str); 14] = [
+    ("budget breached", TOO_LARGE),
+    ("alias replay", TOO_LARGE),
     ("cannot deserialize null into string", "a key or a string is missing here"),
     ("tabs disallowed", "YAML allows no tabs for indentation: use spaces"),
     ("block mapping", "this does not fit to the keys above it: check the indentation and the quotes"),
@@ -153,6 +222,7 @@ mod tests {
             ("a: *all", "`*` refers to an undefined anchor: put the value in quotes"),
             ("a:\n\tb: 1", "YAML allows no tabs for indentation: use spaces"),
             ("a:\n  b: 1\n c: 1", "this does not fit to the keys above it: check the indentation and the quotes"),
+            (r#"{a: "\d", b: "\'"}"#, "not valid YAML: while parsing a quoted scalar, found unknown escape character"),
             ("a: b: c", "an extra `:`, or a key above is missing its `:`: quote values that contain `:`"),
         ] {
             assert_eq!(parse_all("f.yaml", text).unwrap_err().message, message, "{text}");
@@ -191,11 +261,41 @@ mod tests {
             ),
             ("{kind: PodList, apiVersion: v1, items: [{metadata: {name: a}}]}", vec!["Pod"]),
             ("{kind: List, items: []}", vec![]),
+            ("{kind: List, items: null}", vec![]),
             ("{kind: AllowList, spec: {}}", vec!["AllowList"]),
         ] {
             let objects = parse_all("f.yaml", text).unwrap();
             let found: Vec<&str> = objects.iter().map(|object| object["kind"].as_str().unwrap()).collect();
             assert_eq!(found, kinds, "{text}");
         }
+    }
+
+    #[test]
+    fn manifests_are_read_as_kubectl_reads_them() {
+        for (text, expected) in [
+            ("a: 1\nb: {c: 1, c: 2}\na: 3", r#"[{"a":3,"b":{"c":2}}]"#),
+            ("a:\n  b: \"x\ny\n  z\"\n  c: 'x\n\n'", r#"[{"a":{"b":"x y z","c":"x\n"}}]"#),
+            ("a: 'x'# one\nb: |# two\n  y\n", r#"[{"a":"x","b":"y\n"}]"#),
+            ("a: [-f, -]\nb: {c: -}", r#"[{"a":["-f","-"],"b":{"c":"-"}}]"#),
+            (r#"a: "\\'it\'s""#, r#"[{"a":"\\'it's"}]"#),
+            ("a: {b: 1}\na: {c: 2}", r#"[{"a":{"c":2}}]"#),
+            ("é: 123e4567\nb: [9e999, 1e3]", r#"[{"é":"123e4567","b":["9e999",1000.0]}]"#),
+            ("\u{feff}{\"a\": 1}\n{\"a\": \"\\ud83d\\ude00\"}", r#"[{"a":1},{"a":"😀"}]"#),
+        ] {
+            let expected: Vec<Value> = serde_json::from_str(expected).unwrap();
+            assert_eq!(parse_all("f.yaml", text).unwrap(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn many_documents_and_many_aliases_of_one_anchor_are_read() {
+        assert_eq!(parse_all("f.yaml", &"---\na: 1\n".repeat(2_000)).unwrap().len(), 2_000);
+        assert!(parse_all("f.yaml", &format!("a: &a 1\nb: [{}]", "*a, ".repeat(500))).is_ok());
+    }
+
+    #[test]
+    fn aliases_cannot_fill_the_memory() {
+        let text = format!("a: &a {}\nb: [{}]", "x".repeat(100_000), "*a, ".repeat(2_000));
+        assert_eq!(parse_all("f.yaml", &text).map(|_| ()).unwrap_err().message, TOO_LARGE);
     }
 }
