@@ -301,15 +301,23 @@ impl Applying<'_> {
 
 /// Sets the run label on an object and on its templates.
 pub fn label(object: &mut Value, run: &str) {
-    object["metadata"]["labels"][RUN_LABEL] = Value::from(run);
+    set_label(object, run);
     for template in ["/spec/template", "/spec/jobTemplate", "/spec/jobTemplate/spec/template"] {
         if let Some(template) = object.pointer_mut(template).filter(|template| template.is_object()) {
-            template["metadata"]["labels"][RUN_LABEL] = Value::from(run);
+            set_label(template, run);
         }
     }
     let claims = object.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut);
     for claim in claims.into_iter().flatten() {
-        claim["metadata"]["labels"][RUN_LABEL] = Value::from(run);
+        set_label(claim, run);
+    }
+}
+
+/// Metadata or labels that are no map are left as they are: the API refuses the object.
+fn set_label(object: &mut Value, run: &str) {
+    let is_map = |value: &Value| value.is_object() || value.is_null();
+    if is_map(object) && is_map(&object["metadata"]) && is_map(&object["metadata"]["labels"]) {
+        object["metadata"]["labels"][RUN_LABEL] = Value::from(run);
     }
 }
 
@@ -421,5 +429,13 @@ mod tests {
         ] {
             assert_eq!(passes_within(&why), expected, "{why}");
         }
+    }
+
+    #[test]
+    fn labels_that_are_no_map_are_left_for_the_api_to_refuse() {
+        let given = json!({"metadata": {"labels": ["a"]}, "spec": {"template": {"metadata": 1}, "volumeClaimTemplates": ["a"]}});
+        let mut object = given.clone();
+        label(&mut object, "run");
+        assert_eq!(object, given);
     }
 }

@@ -47,7 +47,13 @@ fn allow_low_ports(spec: &mut Value) {
     let ports = containers.filter_map(listener_arguments).flatten().filter_map(|argument| argument.parse().ok());
     let Some(sysctl) = agent_pod::sysctl_for(ports) else { return };
     let mut sysctls: Vec<Value> = list(&spec["securityContext"], "sysctls").cloned().collect();
-    if spec["hostNetwork"] != true && !names_user(spec) && sysctls.iter().all(|it| it["name"] != sysctl["name"]) {
+    // The API refuses a security context that is no map.
+    let is_map = spec["securityContext"].is_object() || spec["securityContext"].is_null();
+    if is_map
+        && spec["hostNetwork"] != true
+        && !names_user(spec)
+        && sysctls.iter().all(|it| it["name"] != sysctl["name"])
+    {
         sysctls.push(sysctl);
         spec["securityContext"]["sysctls"] = sysctls.into();
     }

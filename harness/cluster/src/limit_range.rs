@@ -114,7 +114,7 @@ fn fit(pod: &mut Value, items: &[LimitRangeItem]) {
 }
 
 fn amount(text: &str, scale: f64) -> Option<u128> {
-    quantity::parse(text).map(|number| (number * scale).round() as u128)
+    quantity::parse(text).map(|number| u128::from((number * scale).round() as u64))
 }
 
 /// An amount as a quantity.

@@ -37,7 +37,7 @@ impl HumanDuration {
             total = total.checked_add(Duration::from_millis(number.checked_mul(millis(&after[..unit])?)?))?;
             rest = &after[unit..];
         }
-        (!text.is_empty()).then_some(Self(total))
+        (!text.is_empty() && total <= LONGEST).then_some(Self(total))
     }
 
     /// Formats for use in sentences: `12 s`, `0.4 s`. A non-zero duration is never rounded down to zero.
@@ -50,6 +50,9 @@ impl HumanDuration {
         }
     }
 }
+
+/// A hundred years. Longer durations are refused, so that sums, multiples and deadlines cannot overflow.
+const LONGEST: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
 fn millis(unit: &str) -> Option<u64> {
     match unit {
@@ -123,5 +126,11 @@ mod tests {
         for (ms, text) in [(250, "250ms"), (1_500, "1.5s"), (15_000, "15s"), (120_000, "2m"), (90_000, "1m30s")] {
             assert_eq!(HumanDuration(Duration::from_millis(ms)).to_string(), text);
         }
+    }
+
+    #[test]
+    fn a_duration_that_would_overflow_a_deadline_is_refused() {
+        assert_eq!(HumanDuration::parse("18446744073709551615ms"), None);
+        assert!(HumanDuration::parse("87600h").is_some());
     }
 }

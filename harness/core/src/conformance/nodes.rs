@@ -41,12 +41,14 @@ impl Capacity {
 fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let each = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
     let count = context.deployment.overlay.nodes.map_or(promised.count.value, |nodes| u32::from(nodes.get()));
+    // No more than the largest cluster that Kubernetes supports is simulated.
+    let (nodes, most_pods) = (count.min(5_000), 150_000);
     let mut pods = Vec::new();
     for workload in context.manifests.workloads.iter().filter(|workload| workload.is_serving()) {
-        let replicas = if workload.kind == "DaemonSet" { u64::from(count) } else { workload.initial_replicas() };
-        pods.extend((0..replicas).map(|_| (workload.name, requested(workload))));
+        let replicas = if workload.kind == "DaemonSet" { u64::from(nodes) } else { workload.initial_replicas() };
+        pods.extend(std::iter::repeat_n((workload.name, requested(workload)), replicas.min(most_pods) as usize));
     }
-    let unschedulable = unschedulable(&pods, &vec![each; count as usize]);
+    let unschedulable = unschedulable(&pods, &vec![each; nodes as usize]);
     let (cpu, memory) = (promised.cpu.value.clone(), promised.memory.value.clone());
     let expected = PropertyValue::FitsOnNodes { count, cpu, memory };
     let found =

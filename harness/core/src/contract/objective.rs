@@ -289,7 +289,9 @@ pub struct FailoverBudget {
 impl FailoverBudget {
     /// The time in which clients are served again.
     pub fn for_node_timeout(&self, node_timeout: std::time::Duration) -> std::time::Duration {
-        (node_timeout.mul_f64(self.node_timeout_factor) + self.plus.0).min(self.at_most.0)
+        let seconds = (node_timeout.as_secs_f64() * self.node_timeout_factor).max(0.0);
+        let scaled = std::time::Duration::try_from_secs_f64(seconds).unwrap_or(self.at_most.0);
+        scaled.saturating_add(self.plus.0).min(self.at_most.0)
     }
 }
 
@@ -328,7 +330,7 @@ pub struct ElectionBudget {
 impl ElectionBudget {
     /// The time in which clients are served again, where one election takes `slowest` at the most.
     pub fn for_election(&self, slowest: std::time::Duration) -> std::time::Duration {
-        (slowest * self.elections + self.plus.0).min(self.at_most.0)
+        slowest.saturating_mul(self.elections).saturating_add(self.plus.0).min(self.at_most.0)
     }
 }
 
@@ -466,5 +468,15 @@ mod tests {
             ElectionBudget { elections: 2, plus: HumanDuration::from_secs(2), at_most: HumanDuration::from_secs(30) };
         assert_eq!(budget.for_election(Duration::from_secs(9)), Duration::from_secs(20));
         assert_eq!(budget.for_election(Duration::from_secs(20)), Duration::from_secs(30));
+    }
+
+    #[test]
+    fn budgets_with_extreme_factors_stay_within_their_bounds() {
+        let (plus, at_most) = (HumanDuration::from_secs(1), HumanDuration::from_secs(30));
+        for (node_timeout_factor, expected) in [(1e300, at_most), (-1.0, plus), (f64::NAN, plus)] {
+            assert_eq!(FailoverBudget { node_timeout_factor, plus, at_most }.for_node_timeout(plus.0), expected.0);
+        }
+        let budget = ElectionBudget { elections: u32::MAX, plus, at_most };
+        assert_eq!(budget.for_election(std::time::Duration::MAX), at_most.0);
     }
 }

@@ -27,7 +27,7 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
     let filled = Some(room::nodes_filled(stay())).filter(|filled| *filled > LEAST);
     let most = apart.chain(by_port.into_values()).chain(filled).max().unwrap_or_default();
-    u8::try_from((most + 1).clamp(LEAST, MOST)).unwrap_or(u8::MAX)
+    u8::try_from(most.saturating_add(1).clamp(LEAST, MOST)).unwrap_or(u8::MAX)
 }
 
 /// The host ports of a workload's pods. Two pods with the same host port cannot share a node.

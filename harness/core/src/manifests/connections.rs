@@ -15,7 +15,7 @@ use serde_json::Value;
 pub fn needed(objects: &[Value], deployment: Deployment<'_>, connections: &Connections) -> Result<u32, MistakeKind> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::of(&manifests);
-    connections.pools.iter().map(|pool| of_pool(&manifests, deployment, pool)).sum()
+    connections.pools.iter().try_fold(0, |sum, pool| Ok(of_pool(&manifests, deployment, pool)?.saturating_add(sum)))
 }
 
 fn of_pool(manifests: &Manifests<'_>, deployment: Deployment<'_>, pool: &Pool) -> Result<u32, MistakeKind> {

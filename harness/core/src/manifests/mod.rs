@@ -297,6 +297,11 @@ pub fn image_name(image: &str) -> &str {
     }
 }
 
+/// A number of replicas. One that the API refuses as too large is cut to the largest, so that sums cannot overflow.
+pub fn count(value: &Value) -> Option<u64> {
+    value.as_u64().map(|count| count.min(i32::MAX as u64))
+}
+
 /// The items of a list field; empty if the field is absent.
 pub fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()

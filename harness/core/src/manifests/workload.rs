@@ -1,7 +1,7 @@
 //! One workload of the manifests: its pods, and their ports, probes, labels and dependencies.
 
 use super::autoscaler::scaling;
-use super::{Manifest, is_tcp, list};
+use super::{Manifest, count, is_tcp, list};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -51,7 +51,7 @@ impl<'a> Workload<'a> {
     /// The workload with `scaled_from` set from the autoscaler that targets it.
     pub fn scaled_by(self, mut autoscalers: impl Iterator<Item = &'a Manifest>) -> Self {
         // `minReplicas` defaults to 1.
-        let least = |scaler: &Manifest| scaling(scaler)?["minReplicas"].as_u64().or(Some(1));
+        let least = |scaler: &Manifest| count(&scaling(scaler)?["minReplicas"]).or(Some(1));
         Self { scaled_from: autoscalers.find(|scaler| self.is_scaled_by(scaler)).and_then(least), ..self }
     }
 
@@ -114,14 +114,14 @@ impl<'a> Workload<'a> {
 
     pub fn stated_replicas(&self) -> u64 {
         match self.kind {
-            "Deployment" | "StatefulSet" => self.manifest.object["spec"]["replicas"].as_u64().unwrap_or(1),
+            "Deployment" | "StatefulSet" => count(&self.manifest.object["spec"]["replicas"]).unwrap_or(1),
             _ => 1,
         }
     }
 
     /// The replica count at deployment: from the manifest or, if unset there, from an autoscaler.
     pub fn initial_replicas(&self) -> u64 {
-        self.manifest.object["spec"]["replicas"].as_u64().or(self.scaled_from).unwrap_or(1)
+        count(&self.manifest.object["spec"]["replicas"]).or(self.scaled_from).unwrap_or(1)
     }
 
     /// TCP ports that containers list.

@@ -84,7 +84,9 @@ pub fn floor(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> 
 pub fn pods(amount: &Value, replicas: u64) -> Option<u64> {
     match amount.as_str() {
         None => amount.as_u64(),
-        Some(text) => text.strip_suffix('%')?.parse::<u64>().ok().map(|percent| (replicas * percent).div_ceil(100)),
+        Some(text) => {
+            text.strip_suffix('%')?.parse::<u64>().ok().map(|percent| replicas.saturating_mul(percent).div_ceil(100))
+        }
     }
 }
 

@@ -18,6 +18,9 @@ use postgres::Login;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
+/// No store has more members, and a manifest may state any number.
+const MOST_MEMBERS: u64 = 1_000;
+
 /// The default `cluster-node-timeout`, after which Redis Cluster nodes consider a peer failed.
 pub const NODE_TIMEOUT_MS: u64 = 15_000;
 
@@ -194,7 +197,9 @@ impl Access {
         let port = port.or(ports.first().map(|(_, port)| *port)).unwrap_or(default_port);
         let host = format!("{}.{}.svc:{port}", service.unwrap_or(workload.name), workload.namespace);
         let members = match workload.kind {
-            "StatefulSet" => (0..workload.replicas()).map(|n| format!("{}-{n}.{host}", workload.name)).collect(),
+            "StatefulSet" => {
+                (0..workload.replicas().min(MOST_MEMBERS)).map(|n| format!("{}-{n}.{host}", workload.name)).collect()
+            }
             _ => vec![host.clone()],
         };
         let off = ports.is_empty().then(|| "its pods list no port".to_owned());
@@ -233,7 +238,7 @@ impl Proposed {
         let (kind, default_port, objective) = match &found.known {
             Known::RedisCluster { replicas_per_primary } => {
                 let timeout = node_timeout_ms(&settings);
-                let primaries = replicas / (1 + replicas_per_primary);
+                let primaries = replicas / replicas_per_primary.saturating_add(1);
                 let kind = json!({"primaries": primaries, "replicasPerPrimary": replicas_per_primary,
                     "nodeTimeoutMs": timeout, "appendOnly": append_only});
                 (json!({"redis-cluster": kind}), 6379, Some("failover"))
@@ -386,7 +391,9 @@ fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
             (3, most, format!("a majority of {replicas} members of {program} must agree"))
         }
         // Data placement is unknown, so two lost members may hold two of a row's three copies.
-        Known::Copies => (3, replicas - 1, "a majority of the usual three copies must be available".to_owned()),
+        Known::Copies => {
+            (3, replicas.saturating_sub(1), "a majority of the usual three copies must be available".to_owned())
+        }
     }
 }
 
@@ -394,7 +401,7 @@ fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
 fn contradiction(known: &Known, replicas: u64) -> Option<String> {
     match known {
         Known::RedisCluster { replicas_per_primary } => {
-            let each = 1 + *replicas_per_primary;
+            let each = replicas_per_primary.saturating_add(1);
             let whole = replicas / each >= 3 && replicas.is_multiple_of(each);
             (!whole).then(|| {
                 format!("{replicas} members are not three or more primaries with {replicas_per_primary} replicas each")

@@ -228,13 +228,13 @@ fn stores(findings: &mut Findings<'_>) {
 fn store_contradiction(kind: &StoreKind, members: u32) -> Option<String> {
     match kind {
         StoreKind::RedisCluster { primaries, replicas_per_primary, .. } => {
-            let wanted = primaries * (1 + replicas_per_primary);
+            let wanted = u64::from(*primaries) * (1 + u64::from(*replicas_per_primary));
             if *primaries < 3 {
                 return Some(format!(
                     "{primaries} primaries cannot agree on a failover; a Redis Cluster has at least 3"
                 ));
             }
-            (wanted != members).then(|| {
+            (wanted != u64::from(members)).then(|| {
                 format!("{primaries} primaries with {replicas_per_primary} replicas each are {wanted} members, not {members}")
             })
         }

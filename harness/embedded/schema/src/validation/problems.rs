@@ -112,8 +112,8 @@ impl Problems {
     }
 
     pub fn not_above_hundred_percent(&mut self, field: &str, found: &Value) {
-        let percent = found.as_str().and_then(|text| text.strip_suffix('%')).and_then(|text| text.parse::<i64>().ok());
-        if percent.is_some_and(|percent| percent > 100) {
+        let percent = found.as_str().and_then(|text| text.strip_suffix('%')).and_then(|text| text.parse::<f64>().ok());
+        if percent.is_some_and(|percent| percent > 100.0) {
             self.invalid(field, found.clone(), "must not be greater than 100%");
         }
     }
