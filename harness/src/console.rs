@@ -1,6 +1,8 @@
 //! Console output and logging.
 
+use gauntlet_cluster::notice::notice;
 use gauntlet_core::event::{Event, Record, Stage};
+use gauntlet_core::terminal::printable;
 use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::bus::now_ms;
 use std::fmt::Display;
@@ -20,10 +22,17 @@ fn redactor() -> Redactor {
     RUN_REDACTOR.get().cloned().unwrap_or_default()
 }
 
-/// Prints a line on standard output. A closed pipe is not an error, e.g. when piped to `head`.
+/// Prints a line on standard output, with its control characters escaped.
 pub fn say(line: impl Display) {
+    say_in_colour(&printable(&line.to_string()));
+}
+
+/// Prints text that is [`printable`] except for its colours. A closed pipe is not an error, e.g. when piped to `head`.
+pub fn say_in_colour(line: &str) {
     match writeln!(std::io::stdout(), "{line}") {
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => eprintln!("error: cannot write the output: {error}"),
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+            notice(format!("error: cannot write the output: {error}"))
+        }
         _ => {}
     }
 }
@@ -31,9 +40,9 @@ pub fn say(line: impl Display) {
 /// Prints the message and then each hint to stderr. Both are redacted, since they may quote output of other programs.
 pub fn report(error: &Error) {
     let redactor = redactor();
-    eprintln!("error: {}", redactor.text(&error.message));
+    notice(format!("error: {}", redactor.text(&error.message)));
     for hint in &error.hints {
-        eprintln!("hint: {}", redactor.text(hint));
+        notice(format!("hint: {}", redactor.text(hint)));
     }
 }
 
@@ -56,15 +65,19 @@ pub fn init_logging(verbose: bool) {
     };
     let filter = tracing_subscriber::EnvFilter::try_from_default_env()
         .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(default));
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(|| Redacted(std::io::stderr())).init();
+    tracing_subscriber::fmt()
+        .with_ansi(false)
+        .with_env_filter(filter)
+        .with_writer(|| Redacted(std::io::stderr()))
+        .init();
 }
 
-/// A writer that redacts secrets. Each log line arrives in a single write.
+/// A writer that redacts secrets and escapes control characters. Each log line arrives in a single write.
 struct Redacted<W>(W);
 
 impl<W: Write> Write for Redacted<W> {
     fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
-        self.0.write_all(redactor().text(&String::from_utf8_lossy(line)).as_bytes())?;
+        self.0.write_all(printable(&redactor().text(&String::from_utf8_lossy(line))).as_bytes())?;
         Ok(line.len())
     }
 

@@ -10,6 +10,7 @@
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and whether it is what the contract promises
 //! - [`startup`]: why a deployment does not come up
+//! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
 //! - [`namespaces`]: creating missing namespaces
 //! - [`kubectl`]: running documented `kubectl` commands
@@ -46,6 +47,7 @@ pub mod namespaces;
 pub mod node_agent;
 pub mod node_loss;
 pub mod nodes;
+pub mod notice;
 pub mod own_pods;
 pub mod ownership;
 pub mod poll;

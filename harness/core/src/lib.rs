@@ -35,6 +35,7 @@
 //! - [`digest`]: digests of what was deployed
 //! - [`error`]: errors outside the system under test, with hints
 //! - [`redact`]: removal of secrets from output
+//! - [`terminal`]: escaping of control characters in output
 //! - [`pattern`]: patterns in which `*` stands for anything
 //! - [`bytes`]: base64 as Kubernetes reads it
 //! - [`duration`]: human-readable durations
@@ -81,6 +82,7 @@ pub mod scenario;
 pub mod schema1;
 pub mod seed;
 pub mod suggest;
+pub mod terminal;
 pub mod timeline;
 pub mod verdict;
 pub mod yaml;

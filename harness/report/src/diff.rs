@@ -6,7 +6,6 @@ mod names;
 mod timeline;
 
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::table::printable;
 use crate::text::check::{detail, title, word};
 use crate::text::metric;
 use crate::text::words::number;
@@ -15,6 +14,7 @@ use gauntlet_core::check::pairs;
 use gauntlet_core::digest;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::RunHeader;
+use gauntlet_core::terminal::printable;
 use gauntlet_core::{Metric, Verdict};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -188,7 +188,7 @@ mod tests {
         assert!(is_worse(&before, &now_skipped));
         let same = render(&before, &before);
         assert!(same.contains("1 results are the same") && same.contains("verdict: passed\n"), "{same}");
-        assert!(!same.contains('\u{1b}'), "escape sequences are stripped");
+        assert!(!same.contains('\u{1b}'), "escape sequences are escaped");
     }
 
     #[test]

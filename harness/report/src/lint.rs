@@ -25,7 +25,9 @@ pub struct Located {
 impl fmt::Display for Located {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (file, line, object, breaks) = (&self.file, self.line, &self.object, self.breaks.id);
-        write!(f, "{file}:{line}: {object}: {} [{breaks}]", mistake(&self.problem.kind))
+        let text = format!("{file}:{line}: {object}: {} [{breaks}]", mistake(&self.problem.kind));
+        // A name with a line break must not pass for a line of its own.
+        f.write_str(&text.replace('\n', "\\n"))
     }
 }
 

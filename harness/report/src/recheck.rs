@@ -1,9 +1,9 @@
 //! Text output of a recheck, differences first.
 
-use crate::table::printable;
 use crate::text::check::{detail, title, word};
 use crate::text::verdict::control;
 use gauntlet_core::checks::recheck::{Recheck, Row};
+use gauntlet_core::terminal::printable;
 use std::fmt::Write as _;
 
 /// Renders each rechecked scenario. `all` also lists unchanged results.
@@ -80,7 +80,7 @@ mod tests {
         let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: held → broken\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
         assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 results are the same\n"), "{text}");
-        assert!(!text.contains('\u{1b}'), "escape sequences are stripped");
+        assert!(!text.contains('\u{1b}'), "escape sequences are escaped");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use gauntlet_core::event::Record;
+use gauntlet_core::terminal::printable;
 use std::io::Write;
 
 /// Writes each event to `out` immediately. A write error, such as a closed pipe, ends the stream but not the run.
@@ -20,7 +21,7 @@ impl<W: Write + Send> Reporter for Stream<W> {
     fn event(&mut self, record: &Record, _: &RunModel) {
         let Some(out) = &mut self.out else { return };
         let Ok(line) = record.to_line() else { return };
-        if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {
+        if writeln!(out, "{}", printable(&line)).and_then(|()| out.flush()).is_err() {
             self.out = None;
         }
     }

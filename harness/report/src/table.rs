@@ -8,6 +8,7 @@ use crate::text;
 use crate::text::metric::{reads_as_zero, with_limit};
 use crate::text::words::{plural, shortened};
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Metric, Verdict, names};
 use std::fmt::Write as _;
@@ -32,14 +33,14 @@ const OF_ONE_CAVEAT: usize = 10;
 
 /// Renders the final table, the findings and the report's path. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
-    let mut text = String::new();
+    let mut rows = String::new();
     let width = run.outcomes.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
     let (skipped, run_or_tried): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
         run.outcomes.iter().partition(|outcome| matches!(outcome.verdict, Verdict::Skipped { .. }));
     for outcome in run_or_tried {
-        line(&mut text, run, outcome, (width, colour));
+        line(&mut rows, run, outcome, (width, colour));
     }
-    text.push_str(&reasons_of_skips(run, &skipped));
+    let mut text = reasons_of_skips(run, &skipped);
     for name in run.unjudged() {
         let _ = writeln!(text, "  {name:width$}  no verdict: the run ended early");
     }
@@ -73,7 +74,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
         let _ = writeln!(text, "{}", fitting(&format!("note: {differs}"), 0));
     }
     if let Some(comparison) = &run.compared {
-        text.push_str(&printable(&baseline::render(comparison, false)));
+        text.push_str(&baseline::render(comparison, false));
     }
     for repeated in repeats::of(run) {
         let _ = write!(text, "{}", repetitions(&repeated));
@@ -84,7 +85,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
     let _ = writeln!(text, "{seed}report: {}", folder.display());
-    text
+    rows + &printable(&text)
 }
 
 /// How many promises were judged, and the result of each.
@@ -118,13 +119,13 @@ fn spent(what: &str, ms: u64) -> String {
 
 fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, colour): (usize, bool)) {
     let took = HumanDuration(Duration::from_millis(outcome.took_ms)).to_string();
-    let name = &outcome.scenario;
+    let name = printable(&outcome.scenario);
     let start = |word: &str| format!("  {name:width$}  {word} {took:>7}  ");
     let word = format!("{:12}", outcome.verdict.word());
     // Colour codes have no width.
     let metrics = metrics(outcome, WIDTH.saturating_sub(start(&word).chars().count()));
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
-    let _ = writeln!(text, "{}", (start(&word) + &metrics).trim_end());
+    let _ = writeln!(text, "{}", (start(&word) + &printable(&metrics)).trim_end());
     let reasons = outcome.reasons(run).into_iter().chain(outcome.acceptances(run)).chain(outcome.unconfirmed());
     let reasons: Vec<String> = reasons.flat_map(|reason| lines(&reason)).flat_map(|line| wrapped(&line, 6)).collect();
     for reason in reasons.iter().take(REASONS) {
@@ -257,11 +258,6 @@ fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     text
 }
 
-/// Strips control characters other than newlines, since output of the system under test is untrusted.
-pub fn printable(text: &str) -> String {
-    text.chars().filter(|c| *c == '\n' || !c.is_control()).collect()
-}
-
 fn paint(verdict: &Verdict) -> u8 {
     match verdict {
         Verdict::Passed(_) => 32,
@@ -379,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn escape_sequences_in_system_output_are_stripped() {
+    fn escape_sequences_in_system_output_are_escaped() {
         assert!(!render(&every_verdict(), Path::new("r"), false).contains('\u{1b}'));
     }
 

@@ -2,13 +2,14 @@
 
 use crate::cli::{BaselineCommand, Level};
 use crate::console::say;
+use gauntlet_cluster::notice::notice;
 use gauntlet_core::baseline::{self, Baseline, Measurement, Sample};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Event, Record};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
 use gauntlet_report::text::metric;
-use gauntlet_report::{RunModel, baseline as words, table};
+use gauntlet_report::{RunModel, baseline as words};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -114,12 +115,12 @@ fn check(runs: &[PathBuf], baseline: &Baseline, reports: &Path) -> Result<ExitCo
         return Err(Error::input("the runs to compare have no measurements"));
     }
     let comparison = baseline.against(&measured);
-    say(table::printable(&words::render(&comparison, true)).trim_end());
+    say(words::render(&comparison, true).trim_end());
     let failed = comparison.has_failed();
     if let Some(folder) = folders.last() {
         bus::append(&folder.join("events.jsonl"), &Record::new(bus::now_ms(), Event::BaselineCompared(comparison)))?;
         super::report::write_all(folder)?;
-        eprintln!("report: {}", folder.display());
+        notice(format!("report: {}", folder.display()));
     }
     Ok(if failed { ExitCode::Failed } else { ExitCode::Passed })
 }

@@ -2,6 +2,7 @@
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::node_agent;
+use gauntlet_cluster::notice::prompt;
 use gauntlet_cluster::provider::kubeconfig::Kubeconfig;
 use gauntlet_core::{Capability, Error};
 use serde_json::Value;
@@ -104,7 +105,7 @@ impl Plan<'_> {
 /// # Errors
 /// The user did not confirm.
 pub fn ask(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
-    eprint!("{plan}");
+    prompt(plan);
     if yes {
         return Ok(());
     }
@@ -113,7 +114,7 @@ pub fn ask(plan: impl fmt::Display, yes: bool) -> Result<(), Error> {
             Error::input("confirmation required, but stdin is not a terminal").hint("add --yes to confirm in advance")
         );
     }
-    eprint!("continue? [y/N] ");
+    prompt("continue? [y/N] ");
     let mut answer = String::new();
     let read = std::io::stdin().lock().read_line(&mut answer);
     match (read, answer.trim()) {

@@ -17,7 +17,7 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
     if verbose {
         say(table::promises(&run));
     }
-    say(table::render(&run, folder, console::wants_colour()).trim_end());
+    console::say_in_colour(table::render(&run, folder, console::wants_colour()).trim_end());
     Ok(ExitCode::Passed)
 }
 

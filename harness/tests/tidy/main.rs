@@ -148,6 +148,18 @@ fn harness_and_scenarios_name_no_system() {
     }
 }
 
+#[test]
+fn only_the_modules_that_escape_control_characters_print() {
+    const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
+    let crates = ["harness", "harness/chaos", "harness/cluster", "harness/core", "harness/engine", "harness/report"];
+    let folders = crates.into_iter().chain(["harness/provider-embedded", "scenarios"]);
+    for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
+        let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
+        let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
+        assert!(!prints || is_allowed, "{} prints: use `console::say` or `notice::notice`", file.display());
+    }
+}
+
 /// The engine needs these functions of `gauntlet-chaos`, so visibility cannot keep them from scenarios.
 #[test]
 fn scenarios_leave_injecting_and_healing_to_the_engine() {

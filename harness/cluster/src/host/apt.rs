@@ -1,5 +1,6 @@
 //! Installing Debian packages without starting the services that come with them.
 
+use crate::notice::notice;
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
@@ -121,7 +122,7 @@ impl Drop for Policy {
         if let Some(path) = &self.created
             && let Err(error) = std::fs::remove_file(path)
         {
-            eprintln!("could not remove {}: {error}", path.display());
+            notice(format!("could not remove {}: {error}", path.display()));
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::table;
 use crate::text::remark::remark;
 use crate::text::words::shortened;
 use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::terminal::printable;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
@@ -94,14 +95,14 @@ impl Terminal {
         if matches!(record.event, Event::Waiting { .. }) {
             self.silence_ms = (2 * self.silence_ms).min(LONGEST_SILENCE_MS);
         }
-        Some(table::printable(&line))
+        Some(printable(&line))
     }
 }
 
 impl Reporter for Terminal {
     fn event(&mut self, record: &Record, _: &RunModel) {
         if let Some((scenario, text)) = lines::live(&record.event) {
-            self.live.say(scenario, &table::printable(&text).replace('\n', " "));
+            self.live.say(scenario, &printable(&text).replace('\n', " "));
         }
         if let Event::ScenarioFinished { scenario, .. } = &record.event {
             self.live.end(scenario);

@@ -5,6 +5,7 @@ use crate::cli::KindArgs;
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::{AGENT_IMAGE, without_tag};
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::provider::kind::load::Agent;
 use gauntlet_cluster::provider::kind::topology::{NodeImage, Topology};
 use gauntlet_cluster::provider::kind::{Kind, base};
@@ -19,10 +20,10 @@ impl CommandLineProvider for Kind {
         let objects = run.system.render().await?.objects.clone();
         let pulled = self.to_be_pulled(&self.adapt(objects, &run.system.contract.images)).await?;
         if !pulled.is_empty() {
-            eprintln!(
+            notice(format!(
                 "images not in the local Docker engine, which nodes pull unless an archive has them: {}",
                 pulled.join(", ")
-            );
+            ));
         }
         Ok(())
     }
