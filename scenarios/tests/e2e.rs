@@ -199,7 +199,9 @@ fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> T
 fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
     let found = systems::load(parts::ALL[0].system).ok();
     let deployment = found.as_ref().and_then(|found| found.contract.deployment(None));
-    deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[]).is_some())
+    deployment.is_some_and(|deployment| {
+        scenario.check_manifests(deployment, &[], gauntlet_provider_embedded::refusals).is_some()
+    })
 }
 
 /// Installs what the bundled systems that may be started need and this machine lacks, as `gauntlet run` does.
@@ -388,6 +390,7 @@ fn results_of(
         run: id,
         system,
         provider,
+        refusals: gauntlet_provider_embedded::refusals,
         scenarios: planned,
         seed: Seed(1),
         parallel: 1,

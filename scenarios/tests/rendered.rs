@@ -2,6 +2,7 @@
 
 use gauntlet_cluster::host;
 use gauntlet_cluster::render::{self, Renderer};
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::yaml;
 use gauntlet_systems as systems;
 
@@ -18,7 +19,9 @@ async fn rendered_copies_are_current() {
                 assert!(is_file, "{name} of {system} has no `rendered` copy, and runs only where kustomize is");
                 continue;
             };
-            let rendered = render::overlay(&found.folder, overlay).await.unwrap_or_else(|failure| panic!("{failure}"));
+            let rendered = render::overlay(&found.folder, overlay, LoadRestrictor::RootOnly)
+                .await
+                .unwrap_or_else(|failure| panic!("{failure}"));
             assert!(!matches!(rendered.by, Renderer::File(_)), "{name} needs no copy: it is a file");
             if std::env::var_os("GAUNTLET_BLESS").is_some() {
                 bless(&copy, &rendered.objects);

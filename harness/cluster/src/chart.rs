@@ -2,13 +2,12 @@
 
 use crate::host::pypi;
 use crate::render::{self, Rendered, Renderer};
-use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::placed;
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use tokio::process::Command;
 
 /// The file that makes a folder a chart.
 pub const CHART: &str = "Chart.yaml";
@@ -54,31 +53,33 @@ pub fn is_chart(path: &Path) -> bool {
 /// namespace defaults to `default`.
 ///
 /// # Errors
-/// Helm is not installed, or the chart does not render.
+/// Helm is not installed, the chart does not render, or a link leads out of it: Helm would follow it.
 pub async fn render(chart: &Path, values: &[PathBuf], namespace: Option<&str>) -> Result<Chart, Error> {
     let shown = chart.display().to_string();
+    if chart.is_dir() {
+        render::check_links(chart)?;
+    }
     let by = render::find_helm().await.map_err(|why| {
         let install = format!("install helm, for example with: pipx install {}", pypi::HELM.project);
         Error::input(format!("cannot render {shown}: {why}")).hint(install)
     })?;
-    let about: Value =
-        yaml::parse(CHART, &helm(&["show", "chart"], chart, &[]).await?).map_err(|it| Error::input(it.to_string()))?;
+    let about = helm(&["show", "chart"].map(OsStr::new), chart).await?;
+    let about: Value = yaml::parse(CHART, &about).map_err(|it| Error::input(it.to_string()))?;
     let name = about["name"].as_str().unwrap_or("release").to_owned();
-    let namespace = format!("--namespace={}", namespace.unwrap_or("default"));
-    let template = ["template", &name, &namespace, "--include-crds", "--skip-tests"];
-    let documents = documents(&shown, &helm(&template, chart, values).await?)?;
+    let documents = documents(&shown, &helm(&template(&name, namespace.unwrap_or("default"), values), chart).await?)?;
     Ok(Chart { name, documents, by })
 }
 
-async fn helm(arguments: &[&str], chart: &Path, values: &[PathBuf]) -> Result<String, Error> {
-    let mut command = Command::new("helm");
-    command.args(arguments);
-    for file in values {
-        command.arg("--values").arg(file);
-    }
-    // A name alone would be looked for in repositories.
-    let chart = std::path::absolute(chart).with_context(|| format!("cannot find {}", chart.display()))?;
-    let output = command.arg(&chart).kill_on_drop(true).output().await.with_context(|| "cannot run helm")?;
+/// The arguments of `helm` before the chart.
+fn template<'a>(name: &'a str, namespace: &'a str, values: &'a [PathBuf]) -> Vec<&'a OsStr> {
+    let options = ["template", "--namespace", namespace, "--include-crds", "--skip-tests"].map(OsStr::new);
+    let values = values.iter().flat_map(|file| [OsStr::new("--values"), file.as_os_str()]);
+    // The chart chooses its name, which must not pass for an option such as `--post-renderer=PROGRAM`.
+    options.into_iter().chain(values).chain(["--", name].map(OsStr::new)).collect()
+}
+
+async fn helm(arguments: &[&OsStr], chart: &Path) -> Result<String, Error> {
+    let output = render::run("helm", arguments, chart).await?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr);
         let stderr =
@@ -157,5 +158,20 @@ mod tests {
         let placed = chart.installed_in(Some("shop")).objects;
         let namespaces: Vec<Option<&str>> = placed.iter().map(|it| it["metadata"]["namespace"].as_str()).collect();
         assert_eq!(namespaces, [Some("shop"), Some("other"), None, None]);
+    }
+
+    #[test]
+    fn the_name_of_a_chart_is_never_an_option_of_helm() {
+        let values = [PathBuf::from("live.yaml")];
+        let arguments = template("--post-renderer=sh", "shop", &values);
+        assert!(arguments.ends_with(&["--values", "live.yaml", "--", "--post-renderer=sh"].map(OsStr::new)));
+    }
+
+    #[tokio::test]
+    async fn a_chart_with_a_link_to_a_file_outside_is_refused() {
+        let (chart, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        std::os::unix::fs::symlink(private.path(), chart.path().join("key")).unwrap();
+        let error = render(chart.path(), &[], None).await.unwrap_err();
+        assert!(error.message.contains("key leads to"), "{error}");
     }
 }

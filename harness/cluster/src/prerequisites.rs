@@ -65,8 +65,7 @@ fn definitions(deployment: Deployment<'_>, folder: &Path) -> Result<Vec<Value>, 
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {
         let path = folder.join(&file.path.value);
-        let text = std::fs::read_to_string(&path)
-            .map_err(|error| Error::input(format!("cannot read {}: {error}", path.display())))?;
+        let text = crate::render::text_of(&path)?;
         let name = path.display().to_string();
         all.extend(yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?);
     }

@@ -1,10 +1,13 @@
 //! Mistakes in manifests that can be found without a cluster. Each breaks an [expectation](crate::expectation) of every
-//! deployment: there are no style rules. API validation is not checked here.
+//! deployment: there are no style rules. The caller supplies the validation of the API.
 
 mod addresses;
 mod autoscalers;
 mod commands;
+mod creators;
 mod hook;
+#[cfg(test)]
+mod hostile_tests;
 mod image;
 mod kind;
 mod nginx;
@@ -15,16 +18,17 @@ mod shell;
 mod volumes;
 
 pub use autoscalers::unreachable;
+pub use creators::Creator;
 pub use hook::{Sleep, sleep};
 pub use kind::{LimitedUse, MistakeKind, Reference};
 pub use nginx::{credentials, refused_path};
 pub(crate) use quotas::{RoomAtMaximum, amount, default_of, room_at_maximum};
 
 use crate::expectation::{ACCEPTED, DRAINS, Expectation, REFERS, SERVES, STARTS};
-use crate::manifests::autoscaler::KEDA;
 use crate::manifests::workload::{PROBES, Workload, selects};
 use crate::manifests::{Manifest, Manifests, list};
-use crate::proposal::without_quorum;
+use crate::proposal::{self, without_quorum};
+use creators::Wanted;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -47,13 +51,18 @@ pub struct Problem {
 }
 
 impl Problem {
-    fn new(about: impl Into<String>, kind: MistakeKind) -> Self {
+    pub fn new(about: impl Into<String>, kind: MistakeKind) -> Self {
         Self { kind, about: about.into() }
     }
 
-    /// A rejection by the API, identified only by the API's message.
-    pub fn refused(message: String) -> Self {
-        Self::new(message.clone(), MistakeKind::Refused { message })
+    /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
+    fn unless(self, creator: Option<Creator>) -> Self {
+        let Some(creator) = creator else { return self };
+        Self { kind: MistakeKind::Unchecked { mistake: Box::new(self.kind), creator }, ..self }
+    }
+
+    fn is_certain(&self) -> bool {
+        !matches!(self.kind, MistakeKind::Unchecked { .. })
     }
 
     /// The namespace in which the missing object exists, if the referring object specifies none.
@@ -77,9 +86,6 @@ pub const WITHOUT_NAME: &str =
 /// ConfigMaps that every namespace has.
 const BUILT_IN_CONFIG_MAPS: [&str; 1] = ["kube-root-ca.crt"];
 
-/// Namespaces for a cluster's own pods, roles and settings, which are not part of any deployment.
-const SYSTEM_NAMESPACES: [&str; 2] = ["kube-system", "kube-public"];
-
 /// Prefixes of the label keys that controllers add to their pods.
 const SET_BY_CONTROLLERS: [&str; 5] =
     ["statefulset.kubernetes.io/", "apps.kubernetes.io/", "batch.kubernetes.io/", "job-name", "controller-uid"];
@@ -87,9 +93,35 @@ const SET_BY_CONTROLLERS: [&str; 5] =
 /// The keys that a cluster puts into a Secret of this type.
 const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
 
-/// All mistakes that can be found from the manifests alone. A missing object is not reported if custom resources or
-/// programs may create it.
+/// Validates objects as an API server does: the index and the message of each one that it would refuse.
+pub type Refusals = fn(&[Value]) -> Vec<(usize, String)>;
+
+/// The result of `gauntlet lint` and of `deployment.manifests`.
+#[derive(Debug)]
+pub struct Findings<'a> {
+    pub mistakes: Vec<Mistake<'a>>,
+    /// Mistakes only if nothing supplies what the manifests lack. Each is [`MistakeKind::Unchecked`].
+    pub unchecked: Vec<Mistake<'a>>,
+}
+
+/// Everything that can be found without a cluster.
+pub fn check(manifests: &[Manifest], refusals: Refusals) -> Findings<'_> {
+    let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
+    let refused = refusals(&objects).into_iter().map(|(at, message)| {
+        let problem = Problem::new(message.clone(), MistakeKind::Refused { message });
+        Mistake { breaks: ACCEPTED, manifest: &manifests[at], problem }
+    });
+    let all = refused.chain(by_rules(&Manifests::of(manifests)));
+    let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_certain());
+    Findings { mistakes, unchecked }
+}
+
+/// The mistakes of [`check`] apart from what the API refuses.
 pub fn mistakes<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
+    by_rules(manifests).into_iter().filter(|mistake| mistake.problem.is_certain()).collect()
+}
+
+fn by_rules<'a>(manifests: &Manifests<'a>) -> Vec<Mistake<'a>> {
     let manifests = &manifests.scaled_by_keda();
     let lint = Lint::of(manifests);
     let of_workload = |workload: &Workload<'a>| {
@@ -154,7 +186,8 @@ pub fn closed_ports<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, u64)> {
 /// Services whose pods are blocked on all their ports by the manifests' NetworkPolicies, each with its mistake.
 pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, MistakeKind)> {
     let lint = Lint::of(manifests);
-    manifests.of_kind("Service").filter_map(|service| Some((service, lint.closed(service)?))).collect()
+    let closed = |service| Some((service, lint.closed(service).filter(Problem::is_certain)?.kind));
+    manifests.of_kind("Service").filter_map(closed).collect()
 }
 
 /// Probes that use a port name that their container does not declare: they always fail.
@@ -202,27 +235,6 @@ fn images(workload: &Workload<'_>) -> Vec<(Expectation, Problem)> {
     mistaken.map(|name| (STARTS, problem(name))).collect()
 }
 
-/// Whether an operator may create pods, or their dependencies, from a custom resource. Routing, monitoring and scaling
-/// resources create none, and a ScaledJob has its pod template in its manifest.
-fn may_create(custom: &Manifest) -> bool {
-    const PASSIVE_GROUPS: [&str; 6] = [
-        "gateway.networking.k8s.io",
-        KEDA,
-        "networking.istio.io",
-        "security.istio.io",
-        "traefik.io",
-        "traefik.containo.us",
-    ];
-    const MONITORS: [&str; 4] = ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"];
-    !PASSIVE_GROUPS.contains(&custom.group()) && !MONITORS.contains(&custom.kind())
-}
-
-/// Whether a role lets a program of the deployment create workloads, pods or their settings.
-fn lets_create(role: &Manifest) -> bool {
-    const CREATED: [&str; 6] = ["*", "pods", "deployments", "statefulsets", "daemonsets", "configmaps"];
-    rules_for(role, &["*", "create"], &CREATED).next().is_some()
-}
-
 /// The rules for one of these verbs on one of these resources, if the manifest is a role.
 fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
     let is_role = ["Role", "ClusterRole"].contains(&role.kind());
@@ -260,31 +272,26 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
     pods: Vec<Pods<'a>>,
-    /// No further objects can be created: there are no custom resources, and no programs with permission to create any.
-    is_whole: bool,
 }
 
 impl<'a, 'm> Lint<'a, 'm> {
     fn of(manifests: &'m Manifests<'a>) -> Self {
-        let is_whole =
-            !manifests.undefined().any(may_create) && !manifests.all.iter().any(|manifest| lets_create(manifest));
-        Self { manifests, pods: pods(manifests), is_whole }
-    }
-
-    /// Whether the manifests contain every object of this namespace.
-    fn is_all_of(&self, namespace: &str) -> bool {
-        self.is_whole && !SYSTEM_NAMESPACES.contains(&namespace)
+        Self { manifests, pods: pods(manifests) }
     }
 
     /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
     /// may exist in the intended one.
-    fn missing(&self, from: Option<&Manifest>, reference: Reference, kind: &str, name: &str) -> Problem {
-        let namespace = from.filter(|from| from.stated_namespace().is_none()).and_then(|_| {
-            let mut of_that_name = self.manifests.of_kind(kind).filter(|it| it.name() == name);
-            of_that_name.find_map(Manifest::stated_namespace)
-        });
-        let (object, namespace) = (format!("{kind} {name}"), namespace.map(str::to_owned));
-        Problem::new(object.clone(), MistakeKind::MissingObject { reference, object, namespace })
+    fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
+        let mut of_that_name = self.manifests.of_kind(kind).filter(|it| it.name() == name);
+        let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());
+        let problem = missing_object(reference, format!("{kind} {name}"), namespace);
+        problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))
+    }
+
+    /// A reference to a missing Service that states its namespace. `shown` is its name in the message.
+    fn missing_service(&self, reference: Reference, namespace: &str, name: &str, shown: &str) -> Problem {
+        let problem = missing_object(reference, format!("Service {shown}"), None);
+        problem.unless(self.creator(Wanted::named("Service", namespace, name)))
     }
 
     /// Whether a StatefulSet creates this claim for one of its pods.
@@ -317,20 +324,19 @@ impl<'a, 'm> Lint<'a, 'm> {
                 }
                 (None, _)
                     if needed.kind != "Secret"
-                        && self.is_all_of(workload.namespace)
                         && !BUILT_IN_CONFIG_MAPS.contains(&needed.name)
                         && !(needed.kind == "PersistentVolumeClaim"
                             && self.is_claimed(workload.namespace, needed.name)) =>
                 {
-                    problems.push(self.missing(Some(workload.manifest), Reference::Pods, needed.kind, needed.name));
+                    problems.push(self.missing(workload.manifest, Reference::Pods, needed.kind, needed.name));
                 }
                 _ => {}
             }
         }
         let account = workload.spec()["serviceAccountName"].as_str().filter(|name| *name != "default");
         let is_missing = |name: &&str| !self.manifests.has("ServiceAccount", workload.namespace, name);
-        let account = account.filter(is_missing).filter(|_| self.is_all_of(workload.namespace));
-        let missing = |name: &str| self.missing(Some(workload.manifest), Reference::Pods, "ServiceAccount", name);
+        let account = account.filter(is_missing);
+        let missing = |name: &str| self.missing(workload.manifest, Reference::Pods, "ServiceAccount", name);
         problems.extend(account.map(missing));
         problems.sort_unstable();
         problems.dedup();
@@ -363,10 +369,9 @@ impl<'a, 'm> Lint<'a, 'm> {
         let account = account.filter(|name| {
             secret.object["type"] == ACCOUNT_TOKEN_KEYS.0
                 && *name != "default"
-                && self.is_all_of(secret.namespace())
                 && !self.manifests.has("ServiceAccount", secret.namespace(), name)
         });
-        let problem = account.map(|name| self.missing(Some(secret), Reference::Token, "ServiceAccount", name));
+        let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
         problem.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
@@ -382,14 +387,13 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     fn service(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let spec = &service.object["spec"];
-        if spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) || !self.is_all_of(service.namespace()) {
+        if spec["selector"].as_object().is_none_or(serde_json::Map::is_empty) {
             return vec![];
         }
         let selector = serde_json::json!({"matchLabels": spec["selector"]});
         let pods = self.selected(service.namespace(), &selector);
         if pods.is_empty() {
-            let is_mistake = self.selects_nothing(service.namespace(), &selector);
-            return is_mistake.then(selects_none).into_iter().collect();
+            return self.selects_none(service, &selector).into_iter().collect();
         }
         let is_listed = |name: &str| {
             let containers =
@@ -399,18 +403,15 @@ impl<'a, 'm> Lint<'a, 'm> {
         let named = list(spec, "ports").filter_map(|port| port["targetPort"].as_str());
         let unknown = named.filter(|name| name.parse::<u16>().is_err() && !is_listed(name));
         let problem = |name: &str| Problem::new(name, MistakeKind::MissingTargetPort { port: name.to_owned() });
-        unknown.map(|name| (REFERS, problem(name))).collect()
+        unknown.map(|name| (REFERS, problem(name).unless(self.creator_of_pods(service, &selector)))).collect()
     }
 
     /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
     fn binding(&self, binding: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let role = &binding.object["roleRef"];
-        let name = role["name"].as_str().filter(|_| role["kind"] == "Role" && self.is_all_of(binding.namespace()));
+        let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));
-        missing
-            .map(|name| (REFERS, self.missing(Some(binding), Reference::Binding, "Role", name)))
-            .into_iter()
-            .collect()
+        missing.map(|name| (REFERS, self.missing(binding, Reference::Binding, "Role", name))).into_iter().collect()
     }
 
     fn schedule(&self, job: &'a Manifest) -> Vec<(Expectation, Problem)> {
@@ -427,8 +428,7 @@ impl<'a, 'm> Lint<'a, 'm> {
             let mut services = self.manifests.of_kind("Service");
             let service_name = format!("{namespace}/{name}");
             let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
-                let is_mistake = self.is_all_of(namespace);
-                return is_mistake.then(|| self.missing(None, Reference::Webhook, "Service", &service_name));
+                return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
             };
             let port = asked["port"].as_u64().unwrap_or(443);
             let has_port = list(&service.object["spec"], "ports").any(|it| it["port"] == port);
@@ -479,19 +479,24 @@ impl<'a, 'm> Lint<'a, 'm> {
     fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
         let mut services = self.manifests.of_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (namespace, name)) else {
-            return self.is_all_of(namespace).then(|| self.missing(from, Reference::Route, "Service", name));
+            return Some(match from {
+                Some(from) => self.missing(from, Reference::Route, "Service", name),
+                None => self.missing_service(Reference::Route, namespace, name, name),
+            });
         };
         let spec = &service.object["spec"];
         let is_bare = spec["selector"].is_null() && spec["type"] != "ExternalName" && !self.has_endpoints(service);
-        if is_bare && self.is_all_of(namespace) {
-            return Some(Problem::new(name, MistakeKind::NoEndpoints { service: name.to_owned() }));
-        }
+        let bare = is_bare.then(|| {
+            let creator = |kind| self.creator(Wanted::named(kind, namespace, name));
+            let problem = Problem::new(name, MistakeKind::NoEndpoints { service: name.to_owned() });
+            problem.unless(creator("Endpoints").or_else(|| creator("EndpointSlice")))
+        });
         let is_it = |known: &Value| match port["name"].as_str() {
             Some(name) => known["name"] == name,
             None => known["port"] == port["number"],
         };
-        if list(&service.object["spec"], "ports").any(is_it) {
-            return None;
+        if list(spec, "ports").any(is_it) || bare.as_ref().is_some_and(Problem::is_certain) {
+            return bare;
         }
         let port = port["name"].as_str().map_or_else(|| port["number"].to_string(), str::to_owned);
         Some(missing_port(Reference::Route, name.to_owned(), port))
@@ -499,8 +504,8 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     fn budget(&self, budget: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let (namespace, spec) = (budget.namespace(), &budget.object["spec"]);
-        if spec["selector"].is_object() && self.selects_nothing(namespace, &spec["selector"]) {
-            return vec![selects_none()];
+        if spec["selector"].is_object() && self.selected(namespace, &spec["selector"]).is_empty() {
+            return self.selects_none(budget, &spec["selector"]).into_iter().collect();
         }
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
         // If an autoscaler scales to zero, drains complete by then.
@@ -534,8 +539,9 @@ impl<'a, 'm> Lint<'a, 'm> {
     }
 }
 
-fn selects_none() -> (Expectation, Problem) {
-    (REFERS, Problem::new("", MistakeKind::SelectsNone))
+fn missing_object(reference: Reference, object: String, namespace: Option<&str>) -> Problem {
+    let namespace = namespace.map(str::to_owned);
+    Problem::new(object.clone(), MistakeKind::MissingObject { reference, object, namespace })
 }
 
 /// The problem for a Service that lacks the port.
@@ -574,10 +580,6 @@ fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
 
 /// Whether a disruption budget allows no eviction at this replica count.
 fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
-    // Percentages are rounded up, for both `minAvailable` and `maxUnavailable`.
-    let pods = |value: &Value| match value.as_str().and_then(|text| text.strip_suffix('%')) {
-        Some(percent) => percent.parse::<u64>().ok().map(|percent| (replicas * percent).div_ceil(100)),
-        None => value.as_u64().or_else(|| value.as_str()?.parse().ok()),
-    };
+    let pods = |value: &Value| proposal::pods(value, replicas).or_else(|| value.as_str()?.parse().ok());
     pods(&spec["minAvailable"]).is_some_and(|least| least >= replicas) || pods(&spec["maxUnavailable"]) == Some(0)
 }

@@ -19,6 +19,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
 use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::run::judged_nothing;
@@ -37,6 +38,8 @@ pub struct Options {
     pub run: RunId,
     pub system: System,
     pub provider: Arc<dyn Provider>,
+    /// Validates objects without a cluster.
+    pub refusals: Refusals,
     pub scenarios: Vec<Planned>,
     pub seed: Seed,
     /// Number of clusters that run concurrently.
@@ -151,7 +154,7 @@ impl Shared {
 
     /// The results of a scenario that only checks the manifests.
     pub fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
-        planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered)
+        planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered, self.options.refusals)
     }
 
     /// Aborts the run. The first reason counts.
@@ -349,12 +352,12 @@ async fn execute(
             if let Some(digest) = digest {
                 options.rerun.command = format!("{} {}", options.rerun.command, digest.option());
             }
-            (objects, [rendered.objects.as_slice(), &options.system.left_out].concat(), None)
+            (objects, options.system.given.clone().unwrap_or_else(|| rendered.objects.clone()), None)
         }
         Err(setup_error) => (vec![], vec![], Some(setup_error)),
     };
     options.system = options.system.with_containers(&objects);
-    options.redactor.learn(&objects);
+    options.redactor.learn(objects.iter().chain(&options.system.left_out));
     let (run, folder, bounds) = (options.run.to_string(), options.folder.path().to_owned(), options.diagnostics.bounds);
     let collector =
         Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), run, folder, bounds);

@@ -5,6 +5,7 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::inapplicable::Inapplicable;
+use gauntlet_core::lint::Refusals;
 use gauntlet_core::{CheckResult, Error, Info};
 use serde_json::Value;
 
@@ -54,7 +55,12 @@ pub trait Scenario: RunBoxed + Send + Sync {
     }
 
     /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.
-    fn check_manifests(&self, _deployment: Deployment<'_>, _objects: &[Value]) -> Option<Vec<CheckResult>> {
+    fn check_manifests(
+        &self,
+        _deployment: Deployment<'_>,
+        _objects: &[Value],
+        _refusals: Refusals,
+    ) -> Option<Vec<CheckResult>> {
         None
     }
 

@@ -16,6 +16,7 @@ use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites, render};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::{self, Accepted};
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
@@ -42,6 +43,8 @@ pub struct System {
     pub overlay: String,
     /// A kustomization to deploy in place of the overlay's own: the overlay broken in one way.
     pub mutant: Option<PathBuf>,
+    /// The load restrictor of the command line. An overlay may turn it off for itself.
+    pub restrictor: LoadRestrictor,
     /// Remarks for the report about how the system is deployed.
     pub remarks: Vec<Remark>,
     /// Accepted failures, which do not affect verdicts.
@@ -50,6 +53,8 @@ pub struct System {
     pub disabled: Arc<BTreeSet<String>>,
     /// Custom resources that are not applied because their CRD is missing.
     pub left_out: Vec<Value>,
+    /// The objects as they were read, where Gauntlet has added to them or left some out.
+    pub given: Option<Vec<Value>>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
@@ -70,6 +75,8 @@ impl System {
             folder,
             overlay,
             mutant,
+            restrictor: LoadRestrictor::default(),
+            given: None,
             remarks,
             accepted,
             disabled,
@@ -207,18 +214,26 @@ impl System {
         let render_all = async || {
             let mut rendered = BTreeMap::new();
             for path in self.step_paths() {
-                rendered.insert(path.to_owned(), render::render(&self.folder.join(path), None).await?.objects);
+                rendered.insert(
+                    path.to_owned(),
+                    render::render(&self.folder.join(path), None, self.restrictor_of_overlay()).await?.objects,
+                );
             }
             Ok(rendered)
         };
         self.rendered_steps.get_or_try_init(render_all).await
     }
 
+    /// The load restrictor for the overlay and what stands beside it: its mutants, migration steps and previous release.
+    pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
+        self.deployment().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
+    }
+
     async fn render_now(&self) -> Result<Rendered, Error> {
         let overlay = self.known_deployment()?.overlay;
         let rendered = match &self.mutant {
-            Some(mutant) => render::render(mutant, None).await,
-            None => render::overlay(&self.folder, overlay).await,
+            Some(mutant) => render::mutant(mutant, self.restrictor_of_overlay()).await,
+            None => render::overlay(&self.folder, overlay, self.restrictor).await,
         };
         with_objects(&self.overlay, rendered?)
     }

@@ -14,8 +14,10 @@ pub use runs::{BaselineCommand, CheckArgs, DiffArgs, Level, ReportArgs};
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, Parser, Subcommand};
+use gauntlet_cluster::render::is_kustomization;
 use gauntlet_core::Error;
-use std::path::PathBuf;
+use gauntlet_core::contract::model::LoadRestrictor;
+use std::path::{Path, PathBuf};
 
 /// Conformance and chaos tests for Kubernetes deployments
 ///
@@ -123,6 +125,32 @@ pub enum Command {
     Baseline(BaselineCommand),
 }
 
+/// The option of every command that renders.
+#[derive(Debug, Args)]
+pub struct RenderArgs {
+    /// Let kustomizations read any file of this machine, as with `kubectl kustomize`; the only value is LoadRestrictionsNone
+    /// (default: only files in or below their folder, as with `kubectl apply -k`)
+    #[arg(long, value_name = "VALUE", value_parser = [LoadRestrictor::Off.as_str()], hide_possible_values = true, hide_short_help = true)]
+    pub load_restrictor: Option<String>,
+}
+
+impl RenderArgs {
+    pub fn restrictor(&self) -> LoadRestrictor {
+        if self.load_restrictor.is_some() { LoadRestrictor::Off } else { LoadRestrictor::RootOnly }
+    }
+
+    /// Checks that the option, if given, has an effect on one of the paths that the command renders.
+    ///
+    /// # Errors
+    /// None of them is a kustomization.
+    pub fn check(&self, paths: impl IntoIterator<Item: AsRef<Path>>) -> Result<(), Error> {
+        if self.load_restrictor.is_none() || paths.into_iter().any(|path| is_kustomization(path.as_ref())) {
+            return Ok(());
+        }
+        Err(Error::input("--load-restrictor is for kustomizations, and this command renders none").hint("leave it out"))
+    }
+}
+
 #[derive(Debug, Args)]
 #[command(after_help = INIT_EXAMPLES)]
 pub struct InitArgs {
@@ -131,12 +159,15 @@ pub struct InitArgs {
     pub manifests: Option<PathBuf>,
 
     /// Confirm all promises of a proposed contract, after you have read it
-    #[arg(long, conflicts_with_all = ["values", "name", "force"])]
+    #[arg(long, conflicts_with_all = ["values", "load_restrictor", "name", "force"])]
     pub accept: bool,
 
     /// Values file for a Helm chart (can be repeated; the last one wins)
     #[arg(long, value_name = "FILE")]
     pub values: Vec<PathBuf>,
+
+    #[command(flatten)]
+    pub render: RenderArgs,
 
     /// Do not install a missing kubectl or helm; print the command that would
     #[arg(long)]
@@ -164,6 +195,9 @@ pub struct LintArgs {
     /// Values file for a Helm chart (can be repeated; the last one wins)
     #[arg(long, value_name = "FILE")]
     pub values: Vec<PathBuf>,
+
+    #[command(flatten)]
+    pub render: RenderArgs,
 
     /// Namespace for objects that do not set one, as with `kubectl apply -n` and `helm install -n`
     #[arg(long, short, value_parser = self::namespace)]
@@ -242,6 +276,9 @@ pub struct AuditArgs {
     /// Node image of those kind clusters
     #[arg(long, requires = "kind_config", value_name = "IMAGE")]
     pub node_image: Option<String>,
+
+    #[command(flatten)]
+    pub render: RenderArgs,
 
     /// Directory in which the runs create the folders of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]

@@ -1,7 +1,7 @@
 //! Arguments of `gauntlet run`.
 
 use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
-use super::{ClusterArgs, KindArgs, Level};
+use super::{ClusterArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::digest::Expected;
 use gauntlet_engine::diagnostics::DEFAULT_MIB;
@@ -21,6 +21,9 @@ pub struct RunArgs {
     /// The last one wins.
     #[arg(long, value_name = "FILE")]
     pub values: Vec<PathBuf>,
+
+    #[command(flatten)]
+    pub render: RenderArgs,
 
     /// Namespace for objects that do not set one
     ///

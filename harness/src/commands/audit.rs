@@ -15,16 +15,17 @@ use crate::cli::AuditArgs;
 use crate::console::say;
 use crate::interrupt;
 use attempt::events_of;
+use gauntlet_cluster::render::is_kustomization;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, Contract, Error, ExitCode};
+use gauntlet_core::{Capability, Error, ExitCode};
 use gauntlet_engine::{Scenario, plan};
-use gauntlet_provider_embedded::clusters_at_once;
+use gauntlet_provider_embedded::{clusters_at_once, refusals};
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, exit_code, junit, matrix};
-use gauntlet_systems as systems;
+use gauntlet_systems::{self as systems, Found};
 use scenarios::registry;
 use scenarios::replacement::overlay_before;
 use std::time::Instant;
@@ -63,7 +64,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         let has_faults = tries.first().is_some_and(|one| one.effort == Effort::Faults);
         let by_default = || if arguments.kind_config.is_some() { 1 } else { clusters_at_once(has_faults) };
         let parallel = arguments.parallel.map_or_else(by_default, usize::from);
-        all.extend(results(arguments, &found.contract, tries, parallel, &interrupted).await?);
+        all.extend(results(arguments, &found, tries, parallel, &interrupted).await?);
     }
     say(matrix(&all));
     let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
@@ -101,7 +102,7 @@ fn stops_control_plane(name: &str) -> bool {
 fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option<Effort> {
     let before =
         deployment.and_then(|it| overlay_of_release_before(scenario, it).map(|before| (before, it.overlay_name)));
-    let needs_no_cluster = || deployment.is_some_and(|it| scenario.check_manifests(it, &[]).is_some());
+    let needs_no_cluster = || deployment.is_some_and(|it| scenario.check_manifests(it, &[], refusals).is_some());
     match before {
         Some((before, overlay)) if before == overlay => None,
         Some(_) => Some(Effort::Faults),
@@ -120,7 +121,7 @@ fn overlay_of_release_before<'a>(scenario: &dyn Scenario, deployment: Deployment
 /// Executes the runs, `parallel` at a time, and prints each result as soon as its run ends.
 async fn results(
     arguments: &AuditArgs,
-    contract: &Contract,
+    found: &Found,
     tries: &[Try],
     parallel: usize,
     interrupted: &CancellationToken,
@@ -129,7 +130,7 @@ async fn results(
     loop {
         while running.len() < parallel && !interrupted.is_cancelled() {
             let Some(next) = waiting.next() else { break };
-            running.spawn(audited(command(arguments, contract, next)?, next.clone(), interrupted.clone()));
+            running.spawn(audited(command(arguments, found, next)?, next.clone(), interrupted.clone()));
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
         let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
@@ -138,7 +139,7 @@ async fn results(
     }
 }
 
-fn command(arguments: &AuditArgs, contract: &Contract, one: &Try) -> Result<Command, Error> {
+fn command(arguments: &AuditArgs, found: &Found, one: &Try) -> Result<Command, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let mut command = Command::new(program);
     command.args(["run", &arguments.system, "--overlay", &one.overlay, "--exact", "--only", &one.scenarios.join(",")]);
@@ -151,7 +152,12 @@ fn command(arguments: &AuditArgs, contract: &Contract, one: &Try) -> Result<Comm
     if let Target::Mutant { mutant, .. } = &one.target {
         command.args(["--mutant", &mutant.id()]);
     }
-    let deployment = contract.deployment(Some(&one.overlay));
+    let deployment = found.contract.deployment(Some(&one.overlay));
+    // A run refuses the option if it renders no kustomization.
+    let is_kustomized = matches!(one.target, Target::Mutant { .. })
+        || deployment.is_some_and(|it| is_kustomization(&found.folder.join(&it.overlay.path.value)));
+    let restrictor = arguments.render.load_restrictor.iter().filter(|_| is_kustomized);
+    command.args(restrictor.flat_map(|value| ["--load-restrictor", value]));
     let mut before = one.scenarios.iter().filter_map(|name| overlay_of_release_before(scenario(name)?, deployment?));
     if let Some(overlay) = before.next() {
         command.args(["--from", overlay]);

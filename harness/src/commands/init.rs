@@ -22,7 +22,8 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     let into = absolute(&arguments.into)?;
     let Some(path) = &arguments.manifests else { return Err(Error::input("no manifests were given")) };
     ensure_renderer(path, arguments.no_install).await?;
-    let read = manifests::read(path, &into, &arguments.values, None).await?;
+    let read = manifests::read(path, &into, &arguments.values, None, arguments.render.restrictor()).await?;
+    arguments.render.check([path])?;
     if proposal::workloads(&read.manifests) == 0 {
         let (count, from) = (read.manifests.len(), path.display());
         let error = Error::input(format!("{from} has {count} objects and no workload among them"))
@@ -33,7 +34,13 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         });
     }
     let name = arguments.name.clone().unwrap_or_else(|| read.system_name());
-    let source = Source { name: &name, overlay: &read.overlay, path: &read.path, definitions: DEFINITIONS };
+    let source = Source {
+        name: &name,
+        overlay: &read.overlay,
+        path: &read.path,
+        definitions: DEFINITIONS,
+        restrictor: read.restrictor,
+    };
     let proposal = propose(source, &read.manifests);
     let contract = Contract::parse(CONTRACT, &proposal.text).map_err(|problems| {
         Error::harness(format!("the proposed contract is invalid, and nothing was written:\n{problems}"))

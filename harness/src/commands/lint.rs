@@ -4,16 +4,17 @@ mod patches;
 
 use crate::cli::LintArgs;
 use crate::console::say;
-use crate::deployment::manifests::{self, Read, STANDARD_INPUT};
+use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
 use crate::deployment::{check_expectation, ensure_renderer, namespace};
 use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::render::{self, NotRendered};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::expectation::ACCEPTED;
-use gauntlet_core::lint::{self, Problem};
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::expectation::{ACCEPTED, Expectation};
+use gauntlet_core::lint::{self, Findings, Mistake, MistakeKind, Problem};
+use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_report::lint::{Located, junit, sarif};
-use serde_json::Value;
+use gauntlet_report::text::words::plural;
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -24,70 +25,97 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     arguments.disable.iter().try_for_each(|id| check_expectation(id))?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
     let given = arguments.namespace.as_deref();
-    let (Read { manifests, .. }, text) = match arguments.manifests.as_str() {
-        STANDARD_INPUT => manifests::read_standard_input(given).map(|(read, text)| (read, Some(text)))?,
+    let read = match arguments.manifests.as_str() {
+        STANDARD_INPUT => Ok(manifests::read_standard_input(given).map(|(read, text)| (read, Some(text)))?),
         path => {
             ensure_renderer(Path::new(path), arguments.no_install).await?;
-            (manifests::read(Path::new(path), &here, &arguments.values, given).await?, None)
+            let restrictor = arguments.render.restrictor();
+            manifests::read(Path::new(path), &here, &arguments.values, given, restrictor).await.map(|read| (read, None))
         }
     };
+    let is_enabled = |expectation: Expectation| !arguments.disable.iter().any(|id| id == expectation.id);
+    let (Read { manifests, .. }, text) = match read {
+        Err(NotRendered::OutsideFile { root, file }) if is_enabled(ACCEPTED) => {
+            report(arguments, &[outside_file(&root, &file, &here)], Some(render::TO_READ_OUTSIDE))?;
+            say("1 mistake; no object was checked");
+            return Ok(ExitCode::Failed);
+        }
+        read => read?,
+    };
+    arguments.render.check([&arguments.manifests])?;
     if manifests.is_empty() {
         return Err(Error::input(format!("{} has no Kubernetes objects", arguments.manifests)));
     }
-    let mut found = mistakes(&manifests, text);
-    found.retain(|mistake| !arguments.disable.iter().any(|id| id == mistake.breaks.id));
-    let folder = Path::new(&arguments.manifests).canonicalize().ok().filter(|path| manifests::is_kustomization(path));
+    let (mut found, mut unchecked) = findings(&manifests, text);
+    for list in [&mut found, &mut unchecked] {
+        list.retain(|mistake| is_enabled(mistake.breaks));
+    }
+    let folder = Path::new(&arguments.manifests).canonicalize().ok().filter(|path| render::is_kustomization(path));
     if let Some(folder) = folder.filter(|_| !found.is_empty()) {
         patches::locate(&folder, &here, given, &mut found).await;
         sort(&mut found);
     }
+    report(arguments, &found, namespace::advice(found.iter().map(|mistake| &mistake.problem)).as_deref())?;
+    unchecked.iter().for_each(|open| say(format!("not checked: {open}")));
+    say(summary(manifests.len(), found.len(), unchecked.len()));
+    Ok(if found.is_empty() { ExitCode::Passed } else { ExitCode::Failed })
+}
+
+/// Prints the mistakes, and writes them to the files that the arguments name.
+fn report(arguments: &LintArgs, found: &[Located], advice: Option<&str>) -> Result<(), Error> {
     found.iter().for_each(say);
-    if let Some(advice) = namespace::advice(found.iter().map(|mistake| &mistake.problem)) {
+    if let Some(advice) = advice {
         say(format!("hint: {advice}"));
     }
     if let Some(path) = &arguments.junit {
-        write(path, &junit(&found).map_err(Error::harness)?)?;
+        write(path, &junit(found).map_err(Error::harness)?)?;
     }
     if let Some(path) = &arguments.sarif {
-        write(path, &format!("{:#}\n", sarif(&found, env!("CARGO_PKG_VERSION"))))?;
+        write(path, &format!("{:#}\n", sarif(found, env!("CARGO_PKG_VERSION"))))?;
     }
-    let count = manifests.len();
-    Ok(match found.len() {
-        0 => {
-            say(format!("{count} objects, no mistakes"));
-            ExitCode::Passed
-        }
-        1 => {
-            say(format!("{count} objects, 1 mistake"));
-            ExitCode::Failed
-        }
-        mistakes => {
-            say(format!("{count} objects, {mistakes} mistakes"));
-            ExitCode::Failed
-        }
-    })
+    Ok(())
 }
 
-/// Finds objects that the API would refuse and other mistakes, sorted by file and line. `text` is the input if it came
-/// from stdin.
-fn mistakes(manifests: &[Manifest], text: Option<String>) -> Vec<Located> {
+fn summary(objects: usize, mistakes: usize, unchecked: usize) -> String {
+    let mistakes = if mistakes == 0 { "no mistakes".to_owned() } else { plural(mistakes, "mistake") };
+    match unchecked {
+        0 => format!("{objects} objects, {mistakes}"),
+        _ => format!("{objects} objects, {mistakes}, {} not checked", plural(unchecked, "reference")),
+    }
+}
+
+/// The mistake of the kustomization in `root`, which reads a file outside of that folder.
+fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
+    let kustomization = render::kustomization_of(root).unwrap_or_else(|| root.to_owned());
+    let file = relative(file, root);
+    let line = render::text_of(&kustomization).ok().and_then(|text| text.lines().position(|line| line.contains(&file)));
+    Located {
+        breaks: ACCEPTED,
+        file: relative(&kustomization, here),
+        line: line.map_or(1, |line| line + 1),
+        object: "Kustomization".to_owned(),
+        problem: Problem::new(file.clone(), MistakeKind::OutsideFile { file }),
+    }
+}
+
+/// The mistakes and what could not be checked, each sorted by file and line. `text` is the input if it came from stdin.
+fn findings(manifests: &[Manifest], text: Option<String>) -> (Vec<Located>, Vec<Located>) {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
-    let mut located = |manifest: &Manifest, breaks, problem| Located {
-        breaks,
-        file: manifest.file.clone(),
-        line: lines.of(manifest),
-        object: name_of(&manifest.object),
-        problem,
+    let mut located = |found: Vec<Mistake<'_>>| {
+        let locate = |Mistake { breaks, manifest, problem }: Mistake<'_>| Located {
+            breaks,
+            file: manifest.file.clone(),
+            line: lines.of(manifest),
+            object: name_of(&manifest.object),
+            problem,
+        };
+        let mut found: Vec<Located> = found.into_iter().map(locate).collect();
+        sort(&mut found);
+        found
     };
-    let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-    let refused = gauntlet_provider_embedded::refusals(&objects);
-    let mut found: Vec<Located> =
-        refused.into_iter().map(|(at, message)| located(&manifests[at], ACCEPTED, Problem::refused(message))).collect();
-    let known = Manifests::of(manifests);
-    found.extend(lint::mistakes(&known).into_iter().map(|it| located(it.manifest, it.breaks, it.problem)));
-    sort(&mut found);
-    found
+    let Findings { mistakes, unchecked } = lint::check(manifests, gauntlet_provider_embedded::refusals);
+    (located(mistakes), located(unchecked))
 }
 
 fn sort(found: &mut [Located]) {
@@ -102,7 +130,7 @@ struct Lines {
 impl Lines {
     /// The line with the object's name, or 1 if it cannot be found.
     fn of(&mut self, manifest: &Manifest) -> usize {
-        let read = || std::fs::read_to_string(&manifest.file).unwrap_or_default();
+        let read = || render::text_of(Path::new(&manifest.file)).unwrap_or_default();
         let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
         line_of(text, [manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
     }

@@ -22,6 +22,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
         None => words.option("--system", &arguments.system),
     }
     words.options("--values", arguments.values.iter().map(|file| file.display()));
+    words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
     words.options("--overlay", overlay);
     words.options("--accept", &arguments.accept);
@@ -161,6 +162,7 @@ mod tests {
             "gauntlet run --ideal --dns-ttl 30",
             "gauntlet run ./shop --smoke --accept 'kubernetes.drains=one replica'",
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
+            "gauntlet run ./live --load-restrictor LoadRestrictionsNone",
             "gauntlet run install.yaml -n argocd",
             "gauntlet run --until-fail --keep --diagnostics all --diagnostics-limit 7 --allow-host-access",
             "gauntlet run --system './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' --kubeconfig '/k $x'",

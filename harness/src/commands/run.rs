@@ -105,6 +105,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         system,
         parallel,
         provider,
+        refusals: gauntlet_provider_embedded::refusals,
         scenarios: planned,
         seed,
         workers: arguments.nodes,

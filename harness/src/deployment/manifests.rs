@@ -2,7 +2,8 @@
 //! file.
 
 use gauntlet_cluster::chart::{self, Chart};
-use gauntlet_cluster::render::{self, Rendered, Renderer};
+use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::placed;
@@ -19,12 +20,11 @@ pub struct Read {
     pub overlay: String,
     /// The path that a run renders, relative to the contract.
     pub path: String,
+    /// What `path` needs in order to render.
+    pub restrictor: LoadRestrictor,
     /// Additional files to write, with paths relative to the contract.
     pub further: Vec<(PathBuf, String)>,
 }
-
-/// The files that make a folder a kustomization.
-const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: name its folder";
 
@@ -46,28 +46,18 @@ impl Read {
 /// The path that means stdin, as in `kubectl apply -f -`.
 pub const STANDARD_INPUT: &str = "-";
 
-/// Whether a path is a kustomization, which takes a program to render.
-pub fn is_kustomization(path: &Path) -> bool {
-    kustomization_of(path).is_some()
-}
-
-/// The file that makes a folder a kustomization.
-pub fn kustomization_of(folder: &Path) -> Option<PathBuf> {
-    KUSTOMIZATIONS.iter().map(|name| folder.join(name)).find(|path| path.is_file())
-}
-
 /// Reads manifests from stdin and also returns the raw text. `namespace` is for objects that set none.
 ///
 /// # Errors
 /// The input is not a list of Kubernetes objects.
 pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Error> {
-    let text =
-        std::io::read_to_string(std::io::stdin()).map_err(|error| render::unreadable("standard input", &error))?;
+    let text = render::text("standard input", std::io::stdin())?;
     let objects = render::parse("standard input", &text)?;
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
     let (overlay, path) = ("stdin".to_owned(), STANDARD_INPUT.to_owned());
     let manifests = last_of_each(placed(manifests, namespace));
-    Ok((Read { manifests, by: Renderer::File("standard input".into()), overlay, path, further: vec![] }, text))
+    let (by, restrictor) = (Renderer::File("standard input".into()), LoadRestrictor::RootOnly);
+    Ok((Read { manifests, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
 /// Reads manifests for a contract in the folder `into`, which need not exist. A chart is rendered with these files of values.
@@ -75,7 +65,13 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
 ///
 /// # Errors
 /// There are none, or they cannot be read or rendered.
-pub async fn read(from: &Path, into: &Path, values: &[PathBuf], namespace: Option<&str>) -> Result<Read, Error> {
+pub async fn read(
+    from: &Path,
+    into: &Path,
+    values: &[PathBuf],
+    namespace: Option<&str>,
+    restrictor: LoadRestrictor,
+) -> Result<Read, NotRendered> {
     let found = from.canonicalize().map_err(|error| {
         Error::input(format!("cannot read {}: {error}", from.display()))
             .hint("name a folder with a kustomization.yaml or with manifests, or one file of manifests")
@@ -85,31 +81,39 @@ pub async fn read(from: &Path, into: &Path, values: &[PathBuf], namespace: Optio
         return Ok(Read { manifests: placed(read.manifests, namespace), ..read });
     }
     if !values.is_empty() {
-        return Err(Error::input(format!("--values is for Helm charts, and {} is not one", from.display())));
+        return Err(Error::input(format!("--values is for Helm charts, and {} is not one", from.display())).into());
     }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
-    let read = |manifests, by, path, further| {
+    let read = |manifests, by, path, restrictor, further| {
         let manifests = last_of_each(placed(manifests, namespace));
-        Ok(Read { manifests, by, overlay: name.clone(), path, further })
+        Ok(Read { manifests, by, overlay: name.clone(), path, restrictor, further })
     };
     if found.is_file() {
-        return read(file(&found, into).await?, Renderer::File(from.to_owned()), path, vec![]);
+        return read(file(&found, into)?, Renderer::File(from.to_owned()), path, LoadRestrictor::RootOnly, vec![]);
     }
     if is_kustomization(&found) {
-        let (manifests, by) = kustomization(&found, into).await?;
-        return read(manifests, by, path, vec![]);
+        let (manifests, by) = kustomization(&found, into, restrictor).await?;
+        return read(manifests, by, path, restrictor, vec![]);
     }
     let files = manifests_in(&found)?;
     let mut manifests = Vec::new();
     for path in &files {
-        manifests.extend(file(path, into).await?);
+        render::check_inside(&found, path)?;
+        manifests.extend(file(path, into)?);
     }
     let beside = Path::new("deploy").join(&name);
     let resources = files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&beside)))));
     let text = format!("resources:\n{}", resources.collect::<String>());
     let path = beside.display().to_string();
-    read(manifests, Renderer::File(from.to_owned()), path, vec![(beside.join(KUSTOMIZATIONS[0]), text)])
+    // The files stay where they are, outside of the folder of this kustomization.
+    read(
+        manifests,
+        Renderer::File(from.to_owned()),
+        path,
+        LoadRestrictor::Off,
+        vec![(beside.join(KUSTOMIZATIONS[0]), text)],
+    )
 }
 
 /// Keeps only the last of duplicate objects, as `kubectl apply -f` does.
@@ -130,7 +134,7 @@ fn of_chart(chart: Chart, found: &Path, into: &Path) -> Read {
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
     let (manifests, path) = (manifests.collect(), copy.display().to_string());
-    Read { manifests, by, overlay: name, path, further: vec![(copy, text)] }
+    Read { manifests, by, overlay: name, path, restrictor: LoadRestrictor::RootOnly, further: vec![(copy, text)] }
 }
 
 /// The manifest files of a folder, as `kubectl apply -f` reads it, or those of its subfolders if it has none. Sorted by
@@ -184,9 +188,9 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     Ok(files)
 }
 
-async fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
+fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
     let shown = relative(path, into);
-    let objects = render::render(path, None).await.map_err(|error| match is_template(path) {
+    let objects = render::read(path).map_err(|error| match is_template(path) {
         true => error.hint(IS_OF_CHART),
         false => error,
     })?;
@@ -195,18 +199,25 @@ async fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
 
 /// Whether an unparsable file may be a Helm template.
 fn is_template(path: &Path) -> bool {
-    std::fs::read_to_string(path).is_ok_and(|text| text.contains("{{"))
+    render::text_of(path).is_ok_and(|text| text.contains("{{"))
 }
 
 /// Renders a kustomization with the source file of each object.
-async fn kustomization(folder: &Path, into: &Path) -> Result<(Vec<Manifest>, Renderer), Error> {
+async fn kustomization(
+    folder: &Path,
+    into: &Path,
+    restrictor: LoadRestrictor,
+) -> Result<(Vec<Manifest>, Renderer), NotRendered> {
     let scratch = temporary();
-    let result = origins(&[folder.to_owned()], &[], &scratch).await;
+    let result = origins(&[folder.to_owned()], &[], &scratch, restrictor).await;
     let _ = std::fs::remove_dir_all(&scratch);
     let shown = relative(folder, into);
+    if let Err(NotRendered::Exceeded { limit, .. }) = result {
+        return Err(NotRendered::Exceeded { overlay: folder.to_owned(), limit });
+    }
     let Ok((asked, Rendered { objects, by })) = result else {
         // Render it directly, so that an error refers to the user's kustomization.
-        let Rendered { objects, by } = render::render(folder, None).await?;
+        let Rendered { objects, by } = render::render(folder, None, restrictor).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
     let manifest = |mut object: Value| {
@@ -227,7 +238,8 @@ pub async fn without_patches(
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
     let scratch = temporary();
-    let result = origins(resources, components, &scratch).await;
+    // The kustomization has rendered with its restrictor, and its files are outside of the scratch folder.
+    let result = origins(resources, components, &scratch, LoadRestrictor::Off).await;
     let _ = std::fs::remove_dir_all(&scratch);
     let (_, Rendered { objects, .. }) = result?;
     let manifest = |mut object: Value| {
@@ -242,7 +254,12 @@ fn temporary() -> PathBuf {
 }
 
 /// Renders resources with origin annotations. Also returns the folder that the origins are relative to.
-async fn origins(resources: &[PathBuf], components: &[PathBuf], scratch: &Path) -> Result<(PathBuf, Rendered), Error> {
+async fn origins(
+    resources: &[PathBuf],
+    components: &[PathBuf],
+    scratch: &Path,
+    restrictor: LoadRestrictor,
+) -> Result<(PathBuf, Rendered), NotRendered> {
     let doing = || format!("cannot use {}", scratch.display());
     std::fs::create_dir_all(scratch).with_context(doing)?;
     let scratch = scratch.canonicalize().with_context(doing)?;
@@ -251,7 +268,7 @@ async fn origins(resources: &[PathBuf], components: &[PathBuf], scratch: &Path) 
     let text = json!({"resources": resources, "components": components, "buildMetadata": ["originAnnotations"]});
     let text = text.to_string();
     std::fs::write(scratch.join(KUSTOMIZATIONS[0]), text).with_context(doing)?;
-    let rendered = render::render(&scratch, None).await?;
+    let rendered = render::render(&scratch, None, restrictor).await?;
     Ok((scratch, rendered))
 }
 
@@ -357,7 +374,11 @@ mod tests {
         {
             let manifests = namespaces.into_iter().map(manifest).collect();
             let (by, overlay, path) = (Renderer::File("f".into()), "base".to_owned(), "f".to_owned());
-            assert_eq!(Read { manifests, by, overlay, path, further: vec![] }.system_name(), name);
+            assert_eq!(
+                Read { manifests, by, overlay, path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
+                    .system_name(),
+                name
+            );
         }
     }
 
@@ -376,12 +397,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_template_is_to_be_rendered_first() {
+    async fn a_folder_of_manifests_has_no_links_to_files_outside() {
+        let (folder, private) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        std::os::unix::fs::symlink(private.path(), folder.path().join("a.yaml")).unwrap();
+        let read = read(folder.path(), folder.path(), &[], None, LoadRestrictor::RootOnly).await;
+        let error = Error::from(read.map(|_| ()).unwrap_err());
+        assert!(error.message.contains("a.yaml leads to"), "{error}");
+    }
+
+    #[test]
+    fn a_template_is_to_be_rendered_first() {
         let folder = tempfile::tempdir().unwrap();
         for (text, hints) in [("metadata:\n  name: {{ .Release.Name }}\n", 1), ("metadata: [\n", 0)] {
             let path = folder.path().join("a.yaml");
             std::fs::write(&path, text).unwrap();
-            let error = file(&path, folder.path()).await.map(|_| ()).unwrap_err();
+            let error = file(&path, folder.path()).map(|_| ()).unwrap_err();
             assert_eq!(error.hints.iter().filter(|hint| hint.contains("name its folder")).count(), hints, "{error}");
         }
     }

@@ -11,7 +11,7 @@ mod previous;
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::is_chart;
 use gauntlet_cluster::host;
-use gauntlet_cluster::render::Rendered;
+use gauntlet_cluster::render::{Rendered, is_kustomization};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::error::WithContext;
@@ -36,6 +36,9 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     if let Some(from) = &arguments.from {
         system.previous = Some(Arc::new(previous(from, &system, arguments, pulls_images).await?));
     }
+    let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
+    let overlays = overlays.filter_map(|it| Some(it.folder.join(&it.deployment()?.overlay.path.value)));
+    arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;
     Ok(system)
 }
 
@@ -180,7 +183,9 @@ async fn with_contract(name: &str, arguments: &RunArgs) -> Result<System, Error>
         ensure_renderer(&found.folder.join(&deployment.overlay.path.value), arguments.no_install).await?;
     }
     let overlay = deployment.overlay_name.to_owned();
-    Ok(System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder)))
+    let mut system = System::new(found.contract, found.folder, overlay, mutant.map(|mutant| mutant.folder));
+    system.restrictor = arguments.render.restrictor();
+    Ok(system)
 }
 
 /// The overlay of that name, or the default one.
@@ -201,7 +206,7 @@ pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<Deploym
 /// # Errors
 /// The program is missing, and cannot or must not be installed.
 pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), Error> {
-    if manifests::is_kustomization(manifests) {
+    if is_kustomization(manifests) {
         host::ensure_renderer(no_install).await
     } else if is_chart(manifests) {
         host::ensure_helm(no_install).await
@@ -217,14 +222,14 @@ async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -
     } else {
         ensure_renderer(Path::new(path), arguments.no_install).await?;
         let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-        manifests::read(Path::new(path), &here, &arguments.values, namespace).await?
+        manifests::read(Path::new(path), &here, &arguments.values, namespace, arguments.render.restrictor()).await?
     };
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{path} has no Kubernetes objects")));
     }
     let name = read.system_name();
-    let Read { manifests, by, overlay, .. } = read;
-    let source = Source { name: &name, overlay: &overlay, path, definitions: "" };
+    let Read { manifests, by, overlay, restrictor, .. } = read;
+    let source = Source { name: &name, overlay: &overlay, path, definitions: "", restrictor };
     let DefaultContract { contract, objects, left_out, mut remarks } =
         default_contract(source, &manifests, !pulls_images)
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
@@ -237,6 +242,7 @@ async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
     system.left_out = left_out;
+    system.given = Some(manifests.into_iter().map(|manifest| manifest.object).collect());
     Ok(system)
 }
 

@@ -3,6 +3,7 @@
 
 use super::{ensure_renderer, manifests, overlay};
 use gauntlet_cluster::chart::is_chart;
+use gauntlet_cluster::render;
 use gauntlet_cluster::startup::{Workload, workloads};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::error::WithContext;
@@ -10,7 +11,7 @@ use gauntlet_core::proposal::{Source, default_contract};
 use gauntlet_core::{Contract, Error};
 use gauntlet_engine::setup::System;
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The system with the manifests at `from` in place of its overlay. A chart gets the values of that overlay.
@@ -21,13 +22,13 @@ pub async fn by_contract(from: &str, system: &System, no_install: bool, pulls_im
     let (path, overlay) = (Path::new(from), overlay(&system.contract, Some(&system.overlay))?.overlay);
     ensure_renderer(path, no_install).await?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-    let values = overlay.values.iter().filter(|_| is_chart(path));
-    let values: Vec<PathBuf> = values.map(|file| system.folder.join(file)).collect();
-    let read = manifests::read(path, &here, &values, overlay.namespace.as_ref().map(|it| it.as_str())).await?;
+    let values = if is_chart(path) { render::values(&system.folder, overlay)? } else { vec![] };
+    let (namespace, restrictor) = (overlay.namespace.as_ref().map(|it| it.as_str()), system.restrictor_of_overlay());
+    let read = manifests::read(path, &here, &values, namespace, restrictor).await?;
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{from} has no Kubernetes objects")));
     }
-    let source = Source { name: &read.system_name(), overlay: &read.overlay, path: from, definitions: "" };
+    let source = Source { name: &read.system_name(), overlay: &read.overlay, path: from, definitions: "", restrictor };
     let derived = default_contract(source, &read.manifests, !pulls_images)
         .map_err(|problems| Error::input(format!("the manifests of {from} cannot be used:\n{problems}")))?;
     let old: Vec<Value> = read.manifests.into_iter().map(|manifest| manifest.object).collect();

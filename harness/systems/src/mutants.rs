@@ -5,6 +5,7 @@
 //! - `gauntlet.test/breaks`: the promise that it breaks
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
 //! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
+//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its folder and its overlay may not
 
 use gauntlet_core::{Check, Error, Situation, names, suggest, yaml};
 use serde_json::Value;

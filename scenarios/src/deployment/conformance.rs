@@ -3,6 +3,7 @@
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::inapplicable::{ContractEntry, Inapplicable};
+use gauntlet_core::lint::Refusals;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{CheckResult, Error, Info, conformance};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -32,7 +33,7 @@ impl Scenario for Conformance {
         true
     }
 
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value]) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: Refusals) -> Option<Vec<CheckResult>> {
         Some(conformance::check(self.info().name, deployment, objects))
     }
 

@@ -5,8 +5,8 @@ use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::expectation::{self, Expectation, REFERS};
 use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::lint::MistakeKind;
-use gauntlet_core::manifests::{Manifest, Manifests as Known};
+use gauntlet_core::lint::{Findings, Mistake, MistakeKind, Refusals};
+use gauntlet_core::manifests::Manifest;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, lint, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
@@ -19,7 +19,7 @@ impl Scenario for Manifests {
     fn info(&self) -> Info {
         Info {
             name: "deployment.manifests",
-            summary: "referenced objects exist, and disruption budgets allow drains and protect quorums",
+            summary: "objects are valid, what they refer to exists, and budgets allow drains and protect quorums",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(60),
@@ -38,32 +38,41 @@ impl Scenario for Manifests {
         true
     }
 
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value]) -> Option<Vec<CheckResult>> {
+    fn check_manifests(
+        &self,
+        deployment: Deployment<'_>,
+        objects: &[Value],
+        refusals: Refusals,
+    ) -> Option<Vec<CheckResult>> {
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
-        let known = Known::of(&manifests);
-        let mistakes = lint::mistakes(&known);
-        let result = |expected: Expectation| {
-            let of_it = mistakes.iter().filter(|mistake| mistake.breaks == expected);
-            let mut found: BTreeMap<String, Vec<MistakeKind>> = BTreeMap::new();
-            for mistake in of_it {
-                let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
-                found.entry(object).or_default().push(mistake.problem.kind.clone());
-            }
+        let Findings { mistakes, unchecked } = lint::check(&manifests, refusals);
+        let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
-            match found.is_empty() {
+            let judged = match finding(&mistakes, expected) {
                 // Only a cluster can show that workloads start and nodes can be drained.
-                true => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
-                false => Some(check.broken(Finding::InManifests { mistakes: found })),
-            }
+                None => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
+                Some(finding) => Some(check.broken(finding)),
+            };
+            judged.into_iter().chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
         };
-        Some(expectation::ALL.iter().copied().filter_map(result).collect())
+        Some(expectation::ALL.iter().copied().flat_map(results).collect())
     }
 
     async fn run(&self, _ctx: &ScenarioContext) -> Result<(), Error> {
         Err(Error::harness("this scenario is decided by the manifests alone"))
     }
+}
+
+/// The mistakes against one expectation, by object; `None` if there are none.
+fn finding(mistakes: &[Mistake<'_>], expected: Expectation) -> Option<Finding> {
+    let mut found: BTreeMap<String, Vec<MistakeKind>> = BTreeMap::new();
+    for mistake in mistakes.iter().filter(|mistake| mistake.breaks == expected) {
+        let object = format!("{} {}", mistake.manifest.kind(), mistake.manifest.name());
+        found.entry(object).or_default().push(mistake.problem.kind.clone());
+    }
+    (!found.is_empty()).then_some(Finding::InManifests { mistakes: found })
 }
 
 /// A claim that is created before anything is applied, since the contract says so.

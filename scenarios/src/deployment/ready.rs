@@ -19,7 +19,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{Delay, NotObserved, StartupCause};
 use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::lint::MistakeKind;
+use gauntlet_core::lint::{MistakeKind, Refusals};
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
 use gauntlet_core::manifests::undeclared::{NamedBy, UndeclaredPort};
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -82,7 +82,7 @@ impl Scenario for Ready {
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value]) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: Refusals) -> Option<Vec<CheckResult>> {
         Some(conformance::too_few_replicas(self.info().name, deployment, objects)).filter(|broken| !broken.is_empty())
     }
 
@@ -658,7 +658,7 @@ mod tests {
             let template = json!({"metadata": {"labels": {"app": "gateway"}}, "spec": {"containers": [{}]}});
             let gateway = json!({"kind": "Deployment", "metadata": {"name": "cordum-api-gateway", "namespace": "cordum"},
                 "spec": {"replicas": replicas, "template": template}});
-            let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway]);
+            let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway], |_| vec![]);
             results.map(|results| (results[0].outcome, results[0].check.promise.to_string()))
         };
         assert_eq!(broken(1), Some((Outcome::Broken, "replicas".to_owned())));

@@ -261,7 +261,7 @@ impl<'a> Commands<'a> {
     }
 
     /// Checks that the documented folder builds, as `kubectl apply -k` would first. A build failure is a separate
-    /// finding: the run rendered the folder without `kubectl`'s restrictions. A mutant is built in place of its
+    /// finding: the run may have rendered it without the load restrictor. A mutant is built in place of its
     /// overlay.
     async fn builds(&self, pass: Pass<'_>, command: &str, path: &str) -> Result<bool, Error> {
         let (path, folder) = match self.ctx.mutant_of(path) {

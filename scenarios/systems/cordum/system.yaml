@@ -10,9 +10,11 @@ overlays:
   # The base with the development ingress.
   local:
     path: deploy/k8s/local
+    loadRestrictor: LoadRestrictionsNone
     rendered: rendered/local.yaml
   production:
     path: deploy/k8s/production
+    loadRestrictor: LoadRestrictionsNone
     rendered: rendered/production.yaml
     default: true
   helm:

@@ -132,6 +132,9 @@ pub struct Overlay {
     /// For a chart: the namespace of the release and of objects without one. Defaults to `default`.
     #[serde(default)]
     pub namespace: Option<Ref>,
+    /// For a kustomization: whether it may read files outside of its folder.
+    #[serde(default)]
+    pub load_restrictor: LoadRestrictor,
     /// The pre-rendered manifests, for machines without kustomize or Helm; relative to the contract.
     #[serde(default)]
     pub rendered: Option<Located<String>>,
@@ -145,6 +148,28 @@ pub struct Overlay {
     /// Used when `--overlay` is not given. Exactly one overlay must set it.
     #[serde(default)]
     pub default: bool,
+}
+
+/// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The greater allows more.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+pub enum LoadRestrictor {
+    /// Files in or below its own folder, as with `kubectl apply -k`.
+    #[default]
+    #[serde(rename = "LoadRestrictionsRootOnly")]
+    RootOnly,
+    /// Any file of the machine.
+    #[serde(rename = "LoadRestrictionsNone")]
+    Off,
+}
+
+impl LoadRestrictor {
+    /// The value as kustomize takes it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::RootOnly => "LoadRestrictionsRootOnly",
+            Self::Off => "LoadRestrictionsNone",
+        }
+    }
 }
 
 /// One sentence that the document holds the deployment to.

@@ -10,16 +10,16 @@ impl<'a> Lint<'a, '_> {
     /// A `serviceName` whose Service is missing. Many charts do this; it is a mistake only if the manifests use the
     /// pods' DNS names.
     pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(Expectation, Problem)> {
-        let governing = set.object["spec"]["serviceName"].as_str().filter(|name| {
-            !name.is_empty() && self.is_all_of(set.namespace()) && !self.manifests.has("Service", set.namespace(), name)
-        });
+        let governing = set.object["spec"]["serviceName"]
+            .as_str()
+            .filter(|name| !name.is_empty() && !self.manifests.has("Service", set.namespace(), name));
         let Some((governing, workload)) = governing.zip(Workload::of(set)) else { return vec![] };
         let services = self.manifests.services(&workload).map(Manifest::name).chain([governing]);
         let Some(names) = names_of_pods(set.name(), &services.collect::<Vec<&str>>()) else { return vec![] };
         let used = self.manifests.all.iter().filter(|manifest| manifest.namespace() == set.namespace());
         let mut texts = used.map(|manifest| manifest.object.to_string().replace("\\n", "\n"));
         let used = texts.find_map(|text| Some(names.captures(&text)?[1].to_owned()));
-        let missing = |name: String| self.missing(Some(set), Reference::PodName(name), "Service", governing);
+        let missing = |name: String| self.missing(set, Reference::PodName(name), "Service", governing);
         used.map(|name| (REFERS, missing(name))).into_iter().collect()
     }
 }

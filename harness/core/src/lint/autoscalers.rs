@@ -24,8 +24,8 @@ impl<'a> Lint<'a, '_> {
         let mut workloads = self.manifests.workloads.iter();
         let workload = workloads.find(|it| (it.kind, it.namespace, it.name) == (kind, namespace, name));
         let Some(workload) = workload else {
-            let is_missing = self.is_all_of(namespace) && !self.manifests.has(kind, namespace, name);
-            let missing = || self.missing(Some(scaler), Reference::Scaling, kind, name);
+            let is_missing = !self.manifests.has(kind, namespace, name);
+            let missing = || self.missing(scaler, Reference::Scaling, kind, name);
             return is_missing.then(|| (REFERS, missing())).into_iter().collect();
         };
         let mut found: Vec<(Expectation, Problem)> = self.rival(scaler, workload).into_iter().collect();
@@ -67,13 +67,12 @@ impl<'a> Lint<'a, '_> {
         let namespace = scaled.namespace();
         // Like the Secrets that they name, TriggerAuthentications may all come from elsewhere; cluster-wide ones
         // usually do.
-        let are_here = self.is_all_of(namespace)
-            && self.manifests.of_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
+        let are_here = self.manifests.of_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
         let named = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
         let named = named.filter(|named| named["kind"].as_str().is_none_or(|kind| kind == AUTHENTICATION));
         let missing = named.filter_map(|named| named["name"].as_str());
         let missing = missing.filter(|name| are_here && !self.manifests.has(AUTHENTICATION, namespace, name));
-        let problem = |name: &str| self.missing(Some(scaled), Reference::Trigger, AUTHENTICATION, name);
+        let problem = |name: &str| self.missing(scaled, Reference::Trigger, AUTHENTICATION, name);
         let mut problems: Vec<Problem> = missing.map(problem).collect();
         problems.sort_unstable();
         problems.dedup();

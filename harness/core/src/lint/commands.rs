@@ -33,7 +33,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn waits(&self, workload: &Workload<'a>) -> Vec<(Expectation, Problem)> {
         // With these settings a pod may resolve names other than those of Services.
         let mut resolving = ["dnsConfig", "dnsPolicy", "hostAliases", "hostNetwork"].iter();
-        if !self.is_all_of(workload.namespace) || resolving.any(|key| !workload.spec()[*key].is_null()) {
+        if resolving.any(|key| !workload.spec()[*key].is_null()) {
             return vec![];
         }
         // A sidecar does not block other containers from starting.
@@ -49,7 +49,7 @@ impl<'a> Lint<'a, '_> {
         let (name, reference) = (awaited.name.as_str(), Reference::InitContainer(container.to_owned()));
         let mut services = self.manifests.of_kind("Service");
         let Some(service) = services.find(|it| (it.namespace(), it.name()) == (workload.namespace, name)) else {
-            return Some(self.missing(Some(workload.manifest), reference, "Service", name));
+            return Some(self.missing(workload.manifest, reference, "Service", name));
         };
         let (spec, port) = (&service.object["spec"], awaited.port?);
         // Without a cluster IP, the name resolves to other addresses, where any port may be open.

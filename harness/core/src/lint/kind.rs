@@ -1,6 +1,7 @@
 //! Kinds of mistakes, as data that reports turn into sentences. They are serialized in recorded runs, so variants and
 //! fields must keep their names.
 
+use super::Creator;
 use serde::{Deserialize, Serialize};
 
 /// A mistake found in the manifests. Objects are named like `ConfigMap settings`; amounts are Kubernetes quantities.
@@ -14,6 +15,15 @@ pub enum MistakeKind {
     },
     /// The object has only `generateName`.
     MissingName,
+    /// A kustomization reads this file, which is not in or below its folder.
+    OutsideFile {
+        file: String,
+    },
+    /// A mistake only if `creator` does not supply what the manifests lack.
+    Unchecked {
+        mistake: Box<MistakeKind>,
+        creator: Creator,
+    },
 
     /// A referenced object is missing, or is not in the intended namespace.
     MissingObject {

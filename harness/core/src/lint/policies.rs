@@ -1,6 +1,7 @@
 //! NetworkPolicies for pods or ports that do not exist, and Services that policies block completely.
 
-use super::{Lint, MistakeKind, Pods, Problem, selects_none};
+use super::creators::Wanted;
+use super::{Creator, Lint, MistakeKind, Pods, Problem};
 use crate::expectation::{ANSWERS, Expectation, REFERS};
 use crate::manifests::workload::selects;
 use crate::manifests::{Manifest, list, target_port};
@@ -26,13 +27,10 @@ impl<'a> Lint<'a, '_> {
         let (namespace, selector) = (policy.namespace(), &policy.object["spec"]["podSelector"]);
         let pods = self.selected(namespace, selector);
         if pods.is_empty() {
-            let is_mistake = !self.pods.is_empty() && self.selects_nothing(namespace, selector);
-            return is_mistake.then(selects_none).into_iter().collect();
+            return self.selects_none(policy, selector).filter(|_| !self.pods.is_empty()).into_iter().collect();
         }
         let mut problems = self.ports_of_services(policy, &pods);
-        if self.is_all_of(namespace) {
-            problems.extend(self.unknown_ports(policy, &pods));
-        }
+        problems.extend(self.unknown_ports(policy, &pods));
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
 
@@ -70,51 +68,53 @@ impl<'a> Lint<'a, '_> {
         if is_specific(&spec["podSelector"]) {
             let unknown = list(spec, "ingress").flat_map(|rule| unknown_names(rule, pods));
             let mistake = |name: &str| MistakeKind::MissingAdmittedPort { port: name.to_owned() };
-            problems.extend(unknown.map(|name| Problem::new(name, mistake(name))));
+            let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
+            problems.extend(unknown.map(|name| Problem::new(name, mistake(name)).unless(creator())));
         }
         for rule in list(spec, "egress") {
-            let Some(peers) = self.peers(policy.namespace(), rule) else { continue };
+            let Some((peers, creator)) = self.peers(policy.namespace(), rule) else { continue };
             let mistake = |name: &str| MistakeKind::MissingPeerPort { port: name.to_owned() };
             let unknown = unknown_names(rule, &peers).into_iter();
-            problems.extend(unknown.map(|name| Problem::new(format!("egress {name}"), mistake(name))));
+            let problem = |name: &str| Problem::new(format!("egress {name}"), mistake(name)).unless(creator.clone());
+            problems.extend(unknown.map(problem));
         }
         problems.sort_unstable();
         problems.dedup();
         problems
     }
 
-    /// The target pods of an egress rule; `None` if it may match pods that are not in the manifests.
-    fn peers(&self, namespace: &str, rule: &Value) -> Option<Vec<&Pods<'a>>> {
+    /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of other deployments.
+    fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
         const NAME: &str = "kubernetes.io/metadata.name";
-        let mut peers = Vec::new();
+        let (mut peers, mut creator) = (Vec::new(), None);
         for peer in list(rule, "to") {
             let (selector, elsewhere) = (&peer["podSelector"], &peer["namespaceSelector"]);
             let namespace = if elsewhere.is_null() { namespace } else { elsewhere["matchLabels"][NAME].as_str()? };
             let pods = self.selected(namespace, selector);
-            if pods.is_empty() || !is_specific(selector) || !self.is_all_of(namespace) {
+            if pods.is_empty() || !is_specific(selector) {
                 return None;
             }
             peers.extend(pods);
+            creator = creator.or_else(|| self.creator(Wanted::selected(namespace, selector)));
         }
-        (!peers.is_empty()).then_some(peers)
+        (!peers.is_empty()).then_some((peers, creator))
     }
 
     /// A Service that policies block completely. If one of the policies has a mistake, only that is reported.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(Expectation, Problem)> {
         let mut policies = self.manifests.of_kind("NetworkPolicy").filter(|it| it.namespace() == service.namespace());
-        if policies.any(|policy| !self.policy(policy).is_empty()) {
+        if policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
             return vec![];
         }
-        let problem = |mistake| (ANSWERS, Problem::new("", mistake));
-        self.closed(service).map(problem).into_iter().collect()
+        self.closed(service).map(|problem| (ANSWERS, problem)).into_iter().collect()
     }
 
     /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
-    pub(super) fn closed(&self, service: &Manifest) -> Option<MistakeKind> {
+    pub(super) fn closed(&self, service: &Manifest) -> Option<Problem> {
         let (namespace, spec) = (service.namespace(), &service.object["spec"]);
         let selects_some = spec["selector"].as_object().is_some_and(|selector| !selector.is_empty());
         // A headless Service often exists only to give pods DNS names.
-        if !selects_some || spec["clusterIP"] == "None" || !self.is_all_of(namespace) {
+        if !selects_some || spec["clusterIP"] == "None" {
             return None;
         }
         let pods = self.selected(namespace, &json!({"matchLabels": spec["selector"]}));
@@ -122,7 +122,8 @@ impl<'a> Lint<'a, '_> {
         let is_closed = |port: &&Value| pods.iter().all(|pods| self.blocks_port(pods, port));
         (!pods.is_empty() && !ports.is_empty() && ports.iter().all(is_closed)).then(|| {
             let ports = ports.iter().map(|port| port["port"].to_string());
-            MistakeKind::AdmitsNobody { ports: ports.collect() }
+            let problem = Problem::new("", MistakeKind::AdmitsNobody { ports: ports.collect() });
+            problem.unless(self.creator(Wanted::named("NetworkPolicy", namespace, service.name())))
         })
     }
 
@@ -164,13 +165,15 @@ impl<'a> Lint<'a, '_> {
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
     }
 
-    /// Whether a selector certainly matches no pods, including pods that an operator creates.
-    pub(super) fn selects_nothing(&self, namespace: &str, selector: &Value) -> bool {
-        self.is_all_of(namespace)
-            && self.selected(namespace, selector).is_empty()
-            && !self.is_of_operators(selector)
-            && !self.is_of_role(namespace, selector)
-            && !self.is_set_by_pods(namespace, selector)
+    /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
+    pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(Expectation, Problem)> {
+        let namespace = from.namespace();
+        if self.is_of_role(namespace, selector) {
+            return None;
+        }
+        let is_set_later = self.is_of_operators(selector) || self.is_set_by_pods(namespace, selector);
+        let creator = is_set_later.then_some(Creator::Labels).or_else(|| self.creator_of_pods(from, selector));
+        Some((REFERS, Problem::new("", MistakeKind::SelectsNone).unless(creator)))
     }
 
     /// Whether a selector uses labels that no pod starts with, for pods that may relabel themselves, as Vault's do.

@@ -34,6 +34,7 @@ pub use row::LeftOut;
 pub use stores::services_of_stores;
 pub(crate) use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings, without_quorum};
 
+use crate::contract::model::LoadRestrictor;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests};
 use row::{Draft, Row, flow, section};
@@ -52,6 +53,8 @@ pub struct Source<'a> {
     pub path: &'a str,
     /// The path for definitions of third-party kinds, relative to the contract.
     pub definitions: &'a str,
+    /// What the overlay needs in order to render.
+    pub restrictor: LoadRestrictor,
 }
 
 /// A proposal.
@@ -146,7 +149,10 @@ pub fn is_advice(line: &str) -> bool {
 }
 
 fn head(source: Source<'_>) -> String {
-    let overlay = json!({source.overlay: {"path": source.path, "default": true}});
+    let mut overlay = json!({source.overlay: {"path": source.path, "default": true}});
+    if source.restrictor == LoadRestrictor::Off {
+        overlay[source.overlay]["loadRestrictor"] = source.restrictor.as_str().into();
+    }
     let (name, path) = (flow(&source.name.into()), flow(&source.path.into()));
     format!("{HEAD}name: {name}\ntitle: {name}\ndocument: {path}\noverlays: {}\n", flow(&overlay))
 }

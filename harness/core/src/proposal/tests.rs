@@ -5,6 +5,7 @@ mod stores;
 
 use super::{Manifest, Source, default_contract, propose};
 use crate::Contract;
+use crate::contract::model::LoadRestrictor;
 use crate::remark::{ClassKind, JobSidecar, Remark};
 use serde_json::Value;
 
@@ -79,8 +80,13 @@ spec:
     spec: {template: {metadata: {labels: {app: bus-backup}}, spec: {containers: [{name: b, image: "busybox:1"}]}}}
 "#;
 
-const SOURCE: Source<'static> =
-    Source { name: "shop", overlay: "base", path: "../deploy", definitions: "crds/custom-resources.yaml" };
+const SOURCE: Source<'static> = Source {
+    name: "shop",
+    overlay: "base",
+    path: "../deploy",
+    definitions: "crds/custom-resources.yaml",
+    restrictor: LoadRestrictor::RootOnly,
+};
 
 fn manifests(text: &str) -> Vec<Manifest> {
     let objects = crate::yaml::parse_all("m", text).unwrap();

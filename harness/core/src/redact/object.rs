@@ -155,7 +155,7 @@ pub fn settings(object: &Value) -> Vec<(&str, String)> {
         let entries = object[field].as_object().filter(|_| is_map).into_iter().flatten();
         entries.filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)))
     };
-    let decoded = |encoded: &str| String::from_utf8(STANDARD.decode(encoded).ok()?).ok();
+    let decoded = |encoded: &str| String::from_utf8(crate::bytes::decode(encoded).ok()?).ok();
     let mut found: Vec<(&str, String)> = entries("data").map(|(name, value)| (name, value.to_owned())).collect();
     found.extend(entries("binaryData").filter_map(|(name, encoded)| Some((name, decoded(encoded)?))));
     let mut open = vec![object];

@@ -1,16 +1,29 @@
 //! Text for mistakes in manifests. The subject of each sentence is the object with the mistake.
 
-use gauntlet_core::lint::{LimitedUse, MistakeKind, Reference, WITHOUT_NAME};
+use gauntlet_core::lint::{Creator, LimitedUse, MistakeKind, Reference, WITHOUT_NAME};
 use std::collections::BTreeMap;
 
 /// The effect on routes whose credentials ingress-nginx cannot load.
 const DENIED: &str = "ingress-nginx answers with 503";
+
+fn supplies(creator: &Creator) -> String {
+    match creator {
+        Creator::Cluster { namespace } => format!("the cluster supplies that in {namespace}"),
+        Creator::Role { role } => format!("a program with {role} supplies that"),
+        Creator::Operator { resource } => format!("the operator of {resource} supplies that"),
+        Creator::Labels => "an operator or the pods themselves set these labels".to_owned(),
+    }
+}
 
 /// Describes a mistake in one sentence, without naming the object.
 pub fn mistake(kind: &MistakeKind) -> String {
     match kind {
         MistakeKind::Refused { message } => message.clone(),
         MistakeKind::MissingName => WITHOUT_NAME.to_owned(),
+        MistakeKind::OutsideFile { file } => {
+            format!("it reads {file}, outside of its folder, so `kubectl apply -k` refuses it")
+        }
+        MistakeKind::Unchecked { mistake: kind, creator } => format!("{}, unless {}", mistake(kind), supplies(creator)),
         MistakeKind::MissingObject { reference, object, namespace } => {
             let place = namespace
                 .as_ref()

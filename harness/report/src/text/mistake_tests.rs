@@ -255,7 +255,11 @@ fn two_budgets_of_the_same_pods_keep_them_from_being_evicted() {
 
 #[test]
 fn pods_are_not_missing_if_a_role_may_create_them() {
-    let role = "---\n{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: r, namespace: shop}, rules: [{resources: [pods], verbs: [VERB]}]}\n";
+    let role = "---
+{kind: Role, metadata: {name: r, namespace: shop}, rules: [{apiGroups: [''], resources: [pods], verbs: [VERB]}]}
+---
+{kind: RoleBinding, metadata: {name: r, namespace: shop}, roleRef: {kind: Role, name: r}, subjects: [{kind: ServiceAccount, name: web}]}
+";
     let service = SHOP.replacen("{selector: {app: web}", "{selector: {app: db}", 1);
     for (verb, mistakes) in [("create", 0), ("get", 1)] {
         assert_eq!(found(&format!("{service}{}", role.replace("VERB", verb))).len(), mistakes, "{verb}");

@@ -1,7 +1,9 @@
 //! Attributes mistakes that a kustomization introduces to its patches instead of the files of the patched objects.
 
-use crate::deployment::manifests::{self, is_kustomization, kustomization_of, plain, relative};
+use crate::deployment::manifests::{self, plain, relative};
+use gauntlet_cluster::render::{is_kustomization, kustomization_of};
 use gauntlet_core::Error;
+use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::yaml;
 use gauntlet_report::lint::Located;
 use serde_json::Value;
@@ -38,8 +40,9 @@ pub async fn locate(overlay: &Path, here: &Path, namespace: Option<&str>, found:
             if inherited.is_empty() {
                 break;
             }
-            let read = manifests::read(folder, here, &[], namespace).await;
-            let has = read.map(|read| super::mistakes(&read.manifests, None));
+            // It has rendered with its restrictor as a part of the overlay.
+            let read = manifests::read(folder, here, &[], namespace, LoadRestrictor::Off).await;
+            let has = read.map(|read| super::findings(&read.manifests, None).0).map_err(Error::from);
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
             layers.push(Layer { folder: folder.clone(), open, renames });
         }
@@ -98,7 +101,7 @@ impl Kustomization {
     /// The mistakes of its resources with only the first `components` components applied.
     async fn without_patches(&self, components: usize, namespace: Option<&str>) -> Result<Vec<Located>, Error> {
         let read = manifests::without_patches(&self.resources, &self.components[..components], namespace).await?;
-        Ok(super::mistakes(&read, None))
+        Ok(super::findings(&read, None).0)
     }
 
     /// Locates a mistake in this kustomization: in a patch, an added resource, or the kustomization file itself.

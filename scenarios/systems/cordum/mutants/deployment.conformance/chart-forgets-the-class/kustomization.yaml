@@ -7,6 +7,7 @@ metadata:
     gauntlet.test/breaks: helm.ingress
     gauntlet.test/check: deployment.conformance/fields
     gauntlet.test/overlay: helm
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../rendered/helm.yaml
 patches:

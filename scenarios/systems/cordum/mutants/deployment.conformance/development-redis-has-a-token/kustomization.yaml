@@ -7,6 +7,7 @@ metadata:
     gauntlet.test/breaks: security.token
     gauntlet.test/check: deployment.conformance/security
     gauntlet.test/overlay: base
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../deploy/k8s/base.yaml
 patches:

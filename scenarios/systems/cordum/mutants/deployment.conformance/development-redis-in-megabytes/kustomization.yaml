@@ -7,6 +7,7 @@ metadata:
     gauntlet.test/breaks: inventory
     gauntlet.test/check: deployment.conformance/workload
     gauntlet.test/overlay: base
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../deploy/k8s/base.yaml
 patches:

@@ -7,6 +7,7 @@ metadata:
     gauntlet.test/breaks: helm.persistence
     gauntlet.test/check: store.power-loss/acknowledged-writes
     gauntlet.test/overlay: helm
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../rendered/helm.yaml
 patches:

@@ -6,6 +6,7 @@ metadata:
   annotations:
     gauntlet.test/breaks: drain
     gauntlet.test/check: drain.quorum/drain-completes
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 resources:
   - ../../../deploy/production
   - ../../drain.nodes/database-may-not-leave/budget.yaml

@@ -8,6 +8,7 @@ metadata:
     gauntlet.test/breaks: updates
     gauntlet.test/check: procedures.printed/overlay-builds
     gauntlet.test/overlay: staging
+    gauntlet.test/load-restrictor: LoadRestrictionsNone
 namespace: gorax-staging
 resources:
   - ../../../deploy/kubernetes/overlays/staging
