@@ -37,12 +37,13 @@ fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
     output
 }
 
-async fn require_renderer() {
-    live_test::require(gauntlet_cluster::render::find_renderer().await.is_ok(), "needs kustomize or a recent kubectl");
+fn require_renderer() {
+    let found = tokio::runtime::Runtime::new().unwrap().block_on(gauntlet_cluster::render::find_renderer());
+    live_test::require(found.is_ok(), "needs kustomize or a recent kubectl");
 }
 
-async fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
-    require_renderer().await;
+fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
+    require_renderer();
     let place = place(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
     ends(&place, "lint live", 1, "live/kustomization.yaml:2: Kustomization: it reads ../web.yaml, outside");
     for command in ["init live", "run live", &format!("run web.yaml --from live {ONLY}")] {
@@ -54,8 +55,8 @@ async fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed(
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
 }
 
-async fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
-    require_renderer().await;
+fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
+    require_renderer();
     let resources = "resources: [../../../../web.yaml]";
     let own =
         format!("metadata: {{annotations: {{gauntlet.test/load-restrictor: LoadRestrictionsNone}}}}\n{resources}");
@@ -67,21 +68,21 @@ async fn a_mutant_has_the_load_restrictor_of_its_overlay_or_its_own() {
     ends(&place, &format!("run gauntlet --mutant a.b/own {ONLY}"), 0, "1 passed");
 }
 
-async fn the_contract_that_is_proposed_for_a_folder_of_manifests_renders() {
-    require_renderer().await;
+fn the_contract_that_is_proposed_for_a_folder_of_manifests_renders() {
+    require_renderer();
     let place = place(&[("all/web.yaml", WEB)]);
     ends(&place, "init all", 0, "wrote");
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
 }
 
-async fn the_load_restrictor_is_invalid_input_without_a_kustomization() {
+fn the_load_restrictor_is_invalid_input_without_a_kustomization() {
     let place = place(&[("all/web.yaml", WEB)]);
     for command in ["lint all", "init all", "run all", "run all/web.yaml", "run cordum --overlay base"] {
         ends(&place, &format!("{command} {OFF}"), 2, "--load-restrictor is for kustomizations");
     }
 }
 
-async fn lint_and_the_scenario_have_the_same_result() {
+fn lint_and_the_scenario_have_the_same_result() {
     let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: ";
     let operated =
         "{selector: {matchLabels: {app: db}}}}\n---\n{apiVersion: a.example/v1, kind: Store, metadata: {name: db}}";
@@ -96,7 +97,7 @@ async fn lint_and_the_scenario_have_the_same_result() {
     }
 }
 
-async fn control_characters_of_the_input_are_escaped() {
+fn control_characters_of_the_input_are_escaped() {
     let named = WEB.replace("{name: web}", r#"{name: "a\e[2Jb"}"#);
     let place = place(&[("web.yaml", &named), ("system/system.yaml", r#""a\e[2Jb": 1"#)]);
     for (command, code) in [("lint web.yaml", 1), (&format!("run web.yaml {ONLY}"), 1), ("run system", 2)] {
