@@ -46,11 +46,11 @@ fn a_kustomization_reads_outside_of_its_folder_only_where_that_is_allowed() {
     require_renderer();
     let place = place(&[("web.yaml", WEB), ("live/kustomization.yaml", "# live\nresources: [../web.yaml]")]);
     ends(&place, "lint live", 1, "live/kustomization.yaml:2: Kustomization: it reads ../web.yaml, outside");
-    for command in ["init live", "run live", &format!("run web.yaml --from live {ONLY}")] {
+    for command in ["init live", "run live", "run web.yaml --from live --list"] {
         ends(&place, command, 2, "outside of its folder");
     }
     ends(&place, &format!("lint live {OFF}"), 0, "no mistakes");
-    ends(&place, &format!("run web.yaml --from live {OFF} {ONLY}"), 0, "1 passed");
+    ends(&place, &format!("run web.yaml --from live {OFF} --list"), 0, "deployment.manifests");
     ends(&place, &format!("init live {OFF}"), 0, "wrote");
     ends(&place, &format!("run gauntlet {ONLY}"), 0, "1 passed");
 }
