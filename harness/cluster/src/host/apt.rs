@@ -85,7 +85,7 @@ async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> R
         let held = stderr.lines().find(|line| HELD.iter().any(|words| line.contains(words)));
         let Some(held) = held.filter(|_| Instant::now() < until) else { return Err(failed(&command, &stderr)) };
         if !std::mem::replace(&mut has_waited, true) {
-            eprintln!("waiting up to {} for another installation: {held}", HumanDuration(within));
+            notice(format!("waiting up to {} for another installation: {held}", HumanDuration(within)));
         }
         tokio::time::sleep(APT_RETRY_INTERVAL).await;
     }
