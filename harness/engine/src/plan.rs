@@ -86,7 +86,9 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
         let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();
         let mut deployments = [system, &with_programs].into_iter().filter_map(System::deployment);
         !lacks_previous
-            && deployments.any(|it| applies(*scenario, it).is_ok() && scenario.check_manifests(it, &objects).is_none())
+            && deployments.any(|it| {
+                applies(*scenario, it).is_ok() && scenario.check_manifests(it, &objects, |_| vec![]).is_none()
+            })
     };
     planned.iter().filter(|it| it.repetition == 1).map(|it| it.scenario).filter(needs_cluster).collect()
 }
