@@ -4,7 +4,7 @@
 //! - `files`: files that the input names
 
 mod files;
-mod limits;
+pub(crate) mod limits;
 
 pub(crate) use files::check_links;
 pub use files::{check_inside, text, text_of};

@@ -46,7 +46,13 @@ pub fn commands_are_shown_first_and_keep_to_the_namespaces_of_the_run() {
             2,
             "the namespace default is not one of the run's",
         ),
-        ("kubectl delete -f foreign.yaml", &["--yes"], 3, "DELETE /api/v1/namespaces/default/configmaps/precious"),
+        ("kubectl delete -f foreign.yaml", &["--yes"], 2, "an object in the namespace default"),
+        (
+            "kubectl delete -n shop --raw /api/v1/namespaces/default/configmaps/precious",
+            &["--yes"],
+            3,
+            "DELETE /api/v1/namespaces/default/configmaps/precious",
+        ),
         (own, &["--yes"], 0, "1 passed"),
     ] {
         let ended = run(&cluster, commands, more);

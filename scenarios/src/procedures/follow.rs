@@ -264,11 +264,8 @@ impl<'a> Commands<'a> {
     /// finding: the run may have rendered it without the load restrictor. A mutant is built in place of its
     /// overlay.
     async fn builds(&self, pass: Pass<'_>, command: &str, path: &str) -> Result<bool, Error> {
-        let (path, folder) = match self.ctx.mutant_of(path) {
-            Some(mutant) => (".", mutant),
-            None => (path, self.ctx.contract_folder()),
-        };
-        let built = kubectl::build(path, folder, pass.procedure.within.0).await?;
+        let folder = self.ctx.mutant_of(path).map_or_else(|| self.ctx.contract_folder().join(path), Into::into);
+        let built = kubectl::build(&folder).await?;
         Ok(self.record(&self.check(pass, names::OVERLAY_BUILDS, command), built))
     }
 

@@ -7,6 +7,7 @@ mod proxy;
 mod scope;
 
 use crate::access::Access;
+use crate::render::limits::LIMITS;
 use gauntlet_core::Error;
 use gauntlet_core::contract::command::Command;
 use gauntlet_core::error::WithContext;
@@ -68,14 +69,19 @@ impl Kubectl<'_> {
     }
 }
 
-/// Builds the kustomization at `path` below a folder, as `kubectl apply -k` does first.
+/// Builds the kustomization in a folder, as `kubectl apply -k` does first, within the limits of a renderer.
 ///
 /// # Errors
-/// `kubectl` is not installed.
-pub async fn build(path: &str, folder: &Path, within: Duration) -> Result<Ended, Error> {
-    let mut kubectl = program(folder, Path::new("/dev/null"));
-    kubectl.arg("kustomize").arg(Path::new(".").join(path));
-    ended(kubectl, within).await
+/// No process could be started.
+pub async fn build(folder: &Path) -> Result<Ended, Error> {
+    let folder = Path::new(".").join(folder);
+    let built = LIMITS.run("kubectl", ["kustomize".as_ref(), folder.as_os_str()]).await;
+    Ok(match built.with_context(|| "cannot run kubectl")? {
+        Ok(output) => {
+            Ended { exit_code: output.status.code(), output_tail: last_lines(&String::from_utf8_lossy(&output.stderr)) }
+        }
+        Err(exceeded) => Ended { exit_code: None, output_tail: exceeded.to_string() },
+    })
 }
 
 /// Checks that no file that the command reads is a link out of the folder, or a folder with such a link.

@@ -7,9 +7,9 @@ use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images::AGENT_IMAGE;
-use gauntlet_cluster::kubectl;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::provider::kubeconfig::{Kubeconfig, default_file};
+use gauntlet_cluster::{kubectl, render};
 use gauntlet_core::Error;
 use gauntlet_core::contract::procedure::Procedure;
 use gauntlet_engine::clean::{self, Cleaned};
@@ -137,7 +137,16 @@ fn check_confined(procedure: &Procedure, namespaces: &BTreeSet<String>, system: 
     for printed in procedure.printed() {
         let command = procedure.command(printed, |_| CHOSEN.to_owned()).map_err(Error::input)?;
         kubectl::check_files(&command, &system.folder)?;
-        if let Some(why) = command.reach_beyond(namespaces, &[CHOSEN.to_owned()]) {
+        // The command itself reports a file that is not a manifest.
+        let objects =
+            command.files().flat_map(|file| render::read(&system.folder.join(file))).flat_map(|it| it.objects);
+        let foreign = objects
+            .filter_map(|it| Some(it["metadata"]["namespace"].as_str()?.to_owned()))
+            .find(|it| !namespaces.contains(it));
+        let foreign = foreign
+            .filter(|_| command.applied_folder().is_none())
+            .map(|it| format!("its file has an object in the namespace {it}"));
+        if let Some(why) = command.reach_beyond(namespaces, &[CHOSEN.to_owned()]).or(foreign) {
             let (line, printed) = (printed.line, printed.trim());
             return Err(Error::input(format!(
                 "line {line} of the contract: `{printed}` reaches outside of the run: {why}"
