@@ -21,10 +21,10 @@ static PIECE: LazyLock<Regex> = LazyLock::new(|| compiled("[A-Z]?[a-z]+|[A-Z]+|[
 
 static UUID: LazyLock<Regex> = LazyLock::new(|| compiled("^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"));
 
-/// Words near a hexadecimal number that make it a commit id or a digest.
-const OF_VERSIONS: [&str; 17] = [
-    "build", "checksum", "commit", "commits", "digest", "git", "github", "image", "ref", "release", "rev", "revision",
-    "sha", "source", "tag", "vcs", "version",
+/// Last words of the name of a hexadecimal number that make it a commit id or a digest.
+const OF_VERSIONS: [&str; 15] = [
+    "build", "checksum", "commit", "commits", "digest", "git", "image", "ref", "release", "rev", "revision", "sha",
+    "tag", "vcs", "version",
 ];
 
 /// Words anywhere in a name after which less randomness makes a key.
@@ -36,12 +36,13 @@ pub fn found(name: &str, value: &str) -> Vec<String> {
     let is_announced = has_word(name, &OF_SECRETS) && !value.contains(char::is_whitespace);
     let mut keys = Vec::new();
     for line in value.lines() {
-        let is_version = || !is_announced && [name, line].iter().any(|text| has_word(text, &OF_VERSIONS));
+        let is_version =
+            |run: &str| !is_announced && is_named_version(name, line.split(run).next().unwrap_or_default());
         let is_key = |word: &&str| {
             let mut runs = word.split(|letter: char| !letter.is_ascii_alphanumeric());
             UUID.is_match(word)
                 || (is_announced && tokens::is_random(word))
-                || runs.any(|run| if is_hex(run) { run.len() >= 16 && !is_version() } else { is_random(run) })
+                || runs.any(|run| if is_hex(run) { run.len() >= 16 && !is_version(run) } else { is_random(run) })
                 || is_random_with_marks(word)
         };
         keys.extend(line.split(tokens::is_end).flat_map(candidates).filter(is_key).map(str::to_owned));
@@ -58,6 +59,17 @@ fn candidates(word: &str) -> Vec<&str> {
     tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
 }
 
+/// Whether a number is called a version: by the word right `before` it, by the key of its value, or else by the `name` of all.
+fn is_named_version(name: &str, before: &str) -> bool {
+    let key = before.trim_end_matches(|letter| !tokens::is_end(letter));
+    let is_filler =
+        |piece: &&str| piece.parse::<u64>().is_ok() || ["id", "hash"].contains(&piece.to_lowercase().as_str());
+    let last = |text: &str| {
+        PIECE.find_iter(text).map(|it| it.as_str()).filter(|it| !is_filler(it)).last().map(str::to_lowercase)
+    };
+    [last(before), last(key).or_else(|| last(name))].iter().flatten().any(|word| OF_VERSIONS.contains(&word.as_str()))
+}
+
 fn has_word(text: &str, words: &[&str]) -> bool {
     PIECE.find_iter(text).any(|piece| words.iter().any(|word| word.eq_ignore_ascii_case(piece.as_str())))
 }
@@ -68,6 +80,10 @@ fn is_hex(run: &str) -> bool {
 
 /// Whether letters and digits alternate as they do in no name, amount or time.
 fn is_random(run: &str) -> bool {
+    if run.len() >= 24 && PIECE.find(run).is_some_and(|piece| piece.len() == run.len()) {
+        // Digits, or letters of one case. Words that are written together have more vowels.
+        return 10 * run.matches(|letter| "aeiouAEIOU".contains(letter)).count() < 3 * run.len();
+    }
     if run.len() < 10 || run.bytes().filter(u8::is_ascii_alphabetic).count() < 4 {
         return false;
     }
@@ -122,6 +138,11 @@ mod tests {
             ("MAIL", "{}", "7c9e6679-7425-40de-944b-e07fc1f90ae7"),
             ("SHARED", "{}", COMMIT),
             ("SIGNING", "{}", DIGEST),
+            ("GITHUB_OAUTH", "{}", COMMIT),
+            ("IMAGE_PROXY_SIGNING", "{}", DIGEST),
+            ("app.json", "version: 2, signing: {}", DIGEST),
+            ("MAIL", "{}", "83920174650192837465019283746501"),
+            ("MAIL", "{}", "qkzmvhxrtwpldnebcgyfsjqkuzmvhxrt"),
             ("PASSWORD_OF_MAIL", "{}", "harbour2024x"),
             ("users.txt", "\"app\" \"{}\"\n", "Harbour41Vx88kQ2"),
             ("app.ini", "[mail]\nword={}\nport=25", "Harbour41Vx88kQ2"),
@@ -140,6 +161,9 @@ mod tests {
             ("GIT_COMMIT", COMMIT),
             ("APP_VERSION", &format!("1.4.0-{COMMIT}")),
             ("app.yaml", &format!("revision: {COMMIT}")),
+            ("app.yaml", &format!("image: shop/web:{COMMIT}")),
+            ("COMMIT_ID", COMMIT),
+            ("KINDS", "validatingwebhookconfigurations"),
             ("FROM", "3f78685"),
             ("JAVA_OPTS", "-Xmx512m -XX:MaxRAMPercentage=75.0 -XX:+UseG1GC -Dlog4j2.formatMsgNoLookups=true"),
             ("CIPHERS", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256:ECDHE-RSA-AES256-GCM-SHA384"),
