@@ -139,6 +139,10 @@ impl Command {
         if let Some(format) = self.values("output").find(reads_file) {
             return Err(format!("the output format `{format}` reads a file"));
         }
+        // `kubectl` would build it without limits, and start git for a remote base. For `apply`, a run builds it.
+        if self.values("kustomize").next().is_some() && self.verb() != "apply" {
+            return Err("only `kubectl apply` may have `-k`".to_owned());
+        }
         let is_below = |file: &&str| {
             let mut parts = Path::new(file).components();
             !file.contains([':', '"']) && parts.all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
@@ -164,7 +168,7 @@ impl Command {
 
     /// The kustomization that `kubectl apply -k` applies.
     pub fn applied_folder(&self) -> Option<&str> {
-        self.values("kustomize").last().filter(|_| self.verb() == "apply")
+        self.values("kustomize").last()
     }
 
     /// The nodes that it cordons, drains or uncordons.
@@ -193,7 +197,8 @@ impl Command {
         let kind = [&kind, kind.trim_end_matches('s'), kind.trim_end_matches("es")]
             .into_iter()
             .find(|it| has(CLUSTER_WIDE, it));
-        let is_reading = ["describe", "get", "top", "wait"].contains(&self.verb());
+        // A description of a node lists the pods of all namespaces.
+        let is_reading = ["get", "top", "wait"].contains(&self.verb());
         let is_placed = self.values("namespace").next().is_some() || self.files().next().is_some();
         match kind {
             Some("no" | "node") if is_reading => None,
@@ -278,6 +283,7 @@ mod tests {
             ("kubectl get pods -o go-template-file=/etc/shadow", "reads a file"),
             ("kubectl get secret a -o yaml | kubectl apply -f -", "needs a shell"),
             ("kubectl exec web -- psql $DATABASE_URL", "needs a shell"),
+            ("kubectl get -k deploy", "only `kubectl apply`"),
             ("kubectl get 'pods", "unterminated quote"),
             ("rm -r /", "does not begin with `kubectl`"),
         ] {
@@ -287,12 +293,11 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_is_applied_by_apply_alone() {
+    fn the_applied_folder_is_that_of_the_option() {
         for (text, expected) in [
             ("kubectl apply -k deploy/production", Some("deploy/production")),
             ("kubectl -n shop apply --kustomize=deploy", Some("deploy")),
             ("kubectl apply -f web.yaml", None),
-            ("kubectl delete -k deploy", None),
         ] {
             assert_eq!(Command::parse(text).unwrap().applied_folder(), expected, "{text}");
         }
@@ -313,6 +318,7 @@ mod tests {
             ("kubectl delete storageclasses.storage.k8s.io fast -n shop", true),
             ("kubectl label nodes a zone=b -n shop", true),
             ("kubectl drain b", true),
+            ("kubectl describe nodes", true),
             ("kubectl cordon -l zone=b", true),
         ] {
             let found = Command::parse(text).unwrap().reach_beyond(&namespaces, &nodes);
