@@ -26,7 +26,8 @@ pub enum Creator {
 const SYSTEM_NAMESPACES: [&str; 2] = ["kube-system", "kube-public"];
 
 /// Groups for routing, scaling, certificates and Secrets. A ScaledJob has its pod template in its manifest.
-const PASSIVE_GROUPS: [&str; 9] = [
+const PASSIVE_GROUPS: [&str; 10] = [
+    "autoscaling.k8s.io",
     "bitnami.com",
     "cert-manager.io",
     "external-secrets.io",
@@ -146,10 +147,22 @@ impl<'a> Lint<'a, '_> {
         if is_meant { None } else { self.creator(wanted) }
     }
 
+    /// Whether the manifests define an account that neither their pods nor their custom resources use.
+    fn is_unused(&self, account: &Value) -> bool {
+        let name = account["name"].as_str().unwrap_or_default();
+        name != "default"
+            && self.manifests.of_kind("ServiceAccount").any(|it| it.name() == name)
+            && !self
+                .pods
+                .iter()
+                .any(|pods| ["serviceAccountName", "serviceAccount"].iter().any(|key| pods.spec[key] == name))
+            && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
+    }
+
     /// The roles that service accounts have in a namespace.
     fn roles_in(&self, namespace: &str) -> Vec<&'a Manifest> {
         let is_program = |subject: &Value| {
-            subject["kind"] == "ServiceAccount"
+            (subject["kind"] == "ServiceAccount" && !self.is_unused(subject))
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
         let here = self.manifests.of_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
@@ -196,6 +209,7 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
         )
     }
 
+    const IDLE: &str = "---\n{kind: ServiceAccount, metadata: {name: idle, namespace: shop}}";
     const ACCOUNT: &str = "{kind: ServiceAccount, name: default}";
 
     #[test]
@@ -210,6 +224,7 @@ spec: {template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web
             (role("market", "", "pods", "create", ACCOUNT), &[]),
             (role("shop", "", "pods", "create", "{kind: Group, name: developers}"), &[]),
             (role("shop", "", "pods", "create", ""), &[]),
+            (role("shop", "", "pods", "create", "{kind: ServiceAccount, name: idle}") + IDLE, &[]),
         ] {
             assert_eq!(unchecked(&format!("{SHOP}{role}")), expected, "{role}");
         }

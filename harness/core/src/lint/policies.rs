@@ -130,7 +130,7 @@ impl<'a> Lint<'a, '_> {
     /// Whether policies allow some ingress to the pods, but none on this port. If they allow none at all, policies
     /// outside the manifests may.
     fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
-        self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port)
+        self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port, &|_| true)
     }
 
     /// The ports of a Service on which the policies of the manifests admit nothing to any of its pods.
@@ -138,16 +138,31 @@ impl<'a> Lint<'a, '_> {
         let spec = &service.object["spec"];
         let selector = json!({"matchLabels": spec["selector"]});
         let pods = if is_specific(&selector) { self.selected(service.namespace(), &selector) } else { vec![] };
-        let is_closed = |port: &&Value| !pods.is_empty() && pods.iter().all(|pods| self.is_closed(pods, port));
+        let has_peers = |rule: &Value| self.has_peers(service.namespace(), rule);
+        let is_closed =
+            |port: &&Value| !pods.is_empty() && pods.iter().all(|pods| self.is_closed(pods, port, &has_peers));
         list(spec, "ports").filter(is_closed).filter_map(|port| port["port"].as_u64()).collect()
     }
 
-    /// Whether policies isolate the pods, and none of their rules admits the target of this port of a Service.
-    fn is_closed(&self, pods: &Pods<'a>, port: &Value) -> bool {
+    /// Whether an ingress rule may admit any pod: one of the manifests, one that is created later, or one from elsewhere.
+    fn has_peers(&self, namespace: &str, rule: &Value) -> bool {
+        let is_absent = |peer: &Value| {
+            let selector = &peer["podSelector"];
+            peer["namespaceSelector"].is_null()
+                && is_specific(selector)
+                && self.selected(namespace, selector).is_empty()
+                && !self.is_of_operators(selector)
+                && self.creator(Wanted::selected(namespace, selector)).is_none()
+        };
+        list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
+    }
+
+    /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this port of a Service.
+    fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
         let (Some(rules), Some(number)) = (self.ingress_rules(pods), pods.port(target_port(port))) else {
             return false;
         };
-        !rules.iter().any(|rule| admits(rule, pods, number, protocol(port)))
+        !rules.iter().any(|rule| counts(rule) && admits(rule, pods, number, protocol(port)))
     }
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
@@ -275,6 +290,8 @@ mod tests {
             (json!({"ingress": [{"ports": [{"port": 8080}]}]}), &[9000]),
             (json!({"ingress": [{"ports": [{"port": 8080, "protocol": "UDP"}, {"port": 9000}]}]}), &[80]),
             (json!({"policyTypes": ["Ingress"]}), &[80, 9000]),
+            (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": labels}}]}]}), &[]),
+            (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "absent"}}}]}]}), &[80, 9000]),
         ] {
             let manifests = Manifest::rendered(&[
                 json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"template": template}}),
