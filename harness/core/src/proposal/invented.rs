@@ -60,6 +60,8 @@ fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
         "url" | "uri" | "dsn" | "endpoint" => format!("{scheme}://{}:{port}", host(port)),
         "email" | "mail" => format!("{NAME}@example.com"),
         "enabled" | "disabled" | "debug" => "false".to_owned(),
+        "args" | "opts" | "options" | "flags" => String::new(),
+        "memory" | "maxmemory" | "bytes" => (256 << 20).to_string(),
         "sslmode" => "disable".to_owned(),
         "region" => "us-east-1".to_owned(),
         "size" | "count" | "limit" | "timeout" | "seconds" | "connections" => "10".to_owned(),
