@@ -16,7 +16,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::finding::{NotObserved, StartupCause};
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Subject, Unit, names};
+use gauntlet_core::{Control, Error, Finding, Info, Metric, Observed, Proof, Subject, Unit, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -50,7 +50,7 @@ impl Scenario for AutoscalerLoad {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        has_autoscaler(deployment)
+        has_autoscaler(deployment, &expectation::SCALES)
     }
 
     fn needs_contract(&self) -> bool {
@@ -60,7 +60,7 @@ impl Scenario for AutoscalerLoad {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let targets = targets(ctx.deployed_objects(), &snapshot);
-        record_absent(ctx, names::SCALES_OUT);
+        record_absent(ctx, names::SCALES_OUT, &expectation::SCALES);
         if targets.is_empty() {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());

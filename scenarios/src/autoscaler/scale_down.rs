@@ -46,7 +46,7 @@ impl Scenario for AutoscalerScaleDown {
     }
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-        has_autoscaler(deployment)
+        has_autoscaler(deployment, &expectation::SCALES_DOWN)
     }
 
     fn needs_contract(&self) -> bool {
@@ -59,7 +59,7 @@ impl Scenario for AutoscalerScaleDown {
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-        record_absent(ctx, names::SCALES_IN);
+        record_absent(ctx, names::SCALES_IN, &expectation::SCALES_DOWN);
         if targets.is_empty() {
             ctx.inapplicable(Inapplicable::NotDeployed { component: Component::CpuAutoscaler });
             return Ok(());

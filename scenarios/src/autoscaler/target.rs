@@ -7,6 +7,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
+use gauntlet_core::expectation::Expectation;
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::lint::LimitedUse;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
@@ -151,10 +152,14 @@ impl Target {
 }
 
 /// Breaks the promises about autoscalers that the deployment does not have.
-pub fn record_absent(ctx: &ScenarioContext, name: &str) {
+pub fn record_absent(ctx: &ScenarioContext, name: &str, expected: &Expectation) {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let scalers = manifests.iter().filter(|it| it.kind() == "HorizontalPodAutoscaler");
     let scaled: Vec<&Value> = scalers.map(|it| &it.object["spec"]["scaleTargetRef"]["name"]).collect();
+    let has_other = manifests.iter().any(|it| it.kind() == "ScaledObject");
+    if scaled.is_empty() && !has_other && ctx.deployment().expects(expected) {
+        ctx.record_absent(ctx.check(name, expected.id), Component::Autoscaler);
+    }
     for promised in ctx.deployment().autoscalers().filter(|it| scaled.iter().all(|name| **name != it.workload.value)) {
         let Some(promise) = &promised.promise else { continue };
         let check = ctx.check(name, promise.as_str()).about(Subject::workload(promised.workload.as_str()));
@@ -163,8 +168,9 @@ pub fn record_absent(ctx: &ScenarioContext, name: &str) {
 }
 
 /// Whether a deployment has something for scenarios of autoscalers.
-pub fn has_autoscaler(deployment: Deployment<'_>) -> Result<(), Inapplicable> {
-    deployment.autoscalers().next().map(drop).ok_or(Inapplicable::NotDeployed { component: Component::Autoscaler })
+pub fn has_autoscaler(deployment: Deployment<'_>, expected: &Expectation) -> Result<(), Inapplicable> {
+    let has_one = deployment.autoscalers().next().is_some() || deployment.expects(expected);
+    has_one.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Autoscaler })
 }
 
 /// The deployed rules, overridden by the promised ones.

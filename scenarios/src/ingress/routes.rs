@@ -50,7 +50,8 @@ impl Scenario for IngressRoutes {
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let has_route = deployment.ingresses().next().is_some() || traefik::has_route(deployment);
-        has_route.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Ingress })
+        let applies = has_route || deployment.expects(&expectation::INGRESS_ROUTES);
+        applies.then_some(()).ok_or(Inapplicable::NotDeployed { component: Component::Ingress })
     }
 
     fn needs_contract(&self) -> bool {
@@ -66,6 +67,16 @@ impl Scenario for IngressRoutes {
         let (outward, mut routes): (Vec<Route>, Vec<Route>) =
             routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
         record_absent(ctx, &[outward.as_slice(), &routes].concat());
+        if !is_judged
+            && outward.is_empty()
+            && routes.is_empty()
+            && ctx.deployment().expects(&expectation::INGRESS_ROUTES)
+        {
+            ctx.record_absent(
+                ctx.check(names::ROUTES_ANSWER, expectation::INGRESS_ROUTES.id),
+                Component::IngressToService,
+            );
+        }
         if !outward.is_empty() {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
             ctx.remark(Remark::RoutesLeadOutside { urls });

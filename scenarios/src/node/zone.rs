@@ -86,9 +86,7 @@ impl Scenario for ZoneLoss {
 
 /// Whether the contract promises in this overlay that pods are spread over zones, whatever the manifests ask for.
 fn is_promised(deployment: Deployment<'_>) -> bool {
-    let mut expected = deployment.promises().flat_map(|promise| &promise.expectations);
-    expected.any(|expectation| expectation.value == expectation::SPREADS.id)
-        || deployment.quorums().any(|quorum| quorum.after_zone_loss)
+    deployment.expects(&expectation::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
 }
 
 /// Checks the quorums that are promised after the loss of a zone. The placement shows that for every zone, though only

@@ -13,6 +13,7 @@ use gauntlet_core::inapplicable::{Component, ContractEntry, Inapplicable};
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Error, Finding, Info, Situation, Subject, expectation, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
+use serde_json::Value;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -20,6 +21,22 @@ use std::time::Duration;
 const LIMIT: Duration = checks::SHORTEST_LIMIT;
 
 pub struct ReleaseMigration;
+
+/// Why there is no migration to interrupt. If one is promised and none can be among the manifests, the promise is broken.
+fn without_migration(ctx: &ScenarioContext) -> Inapplicable {
+    let is_named = ctx.deployment().contract.images.iter().flat_map(|image| &image.jobs).any(JobPart::ends);
+    let may_migrate = |it: &Value| it["kind"] == "Job" || it.pointer("/spec/template/spec/initContainers/0").is_some();
+    if !is_named && ctx.deployed_objects().iter().any(may_migrate) {
+        return Inapplicable::NotInContract { entry: ContractEntry::DatabaseMigration };
+    }
+    if ctx.deployment().expects(&expectation::MIGRATES) {
+        ctx.record_absent(
+            ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id),
+            Component::DatabaseMigration,
+        );
+    }
+    Inapplicable::NotDeployed { component: Component::DatabaseMigration }
+}
 
 impl Scenario for ReleaseMigration {
     fn info(&self) -> Info {
@@ -34,18 +51,14 @@ impl Scenario for ReleaseMigration {
 
     fn applies(&self, deployment: Deployment<'_>) -> Result<(), Inapplicable> {
         let mut parts = deployment.contract.images.iter().flat_map(|image| &image.jobs);
-        let migrates = parts.any(JobPart::ends);
+        let migrates = parts.any(JobPart::ends) || deployment.expects(&expectation::MIGRATES);
         migrates.then_some(()).ok_or(Inapplicable::NotInContract { entry: ContractEntry::DatabaseMigration })
     }
 
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let faults = InterruptedMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
         if faults.is_empty() {
-            let check = ctx.check(names::MIGRATION_COMPLETES, expectation::MIGRATES.id);
-            if ctx.deployment().promises().any(|promise| promise.id.value == check.promise) {
-                ctx.record_absent(check, Component::DatabaseMigration);
-            }
-            ctx.inapplicable(Inapplicable::NotDeployed { component: Component::DatabaseMigration });
+            ctx.inapplicable(without_migration(ctx));
             return Ok(());
         }
         let migrations: Vec<(String, DatabaseMigration)> =

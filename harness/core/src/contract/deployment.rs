@@ -77,6 +77,11 @@ macro_rules! in_overlay {
 }
 
 impl<'a> Deployment<'a> {
+    /// Whether a promise of this overlay lists the expectation.
+    pub fn expects(&self, expectation: &crate::expectation::Expectation) -> bool {
+        self.promises().flat_map(|promise| &promise.expectations).any(|listed| listed.value == expectation.id)
+    }
+
     in_overlay! {
         workloads: |c| &c.workloads => Workload;
         stores: |c| &c.stores => Store;
