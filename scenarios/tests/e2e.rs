@@ -212,7 +212,7 @@ fn prepare(may_start: impl Fn(&str) -> bool) -> Result<(), Error> {
         let overlay = found.contract.deployment(None).map(|deployment| deployment.overlay_name.to_owned());
         let system = System::new(found.contract, found.folder, overlay.unwrap_or_default(), None);
         let objects = &runtime.block_on(system.render())?.objects;
-        runtime.block_on(host::ensure(&system.contract, objects, &host::programs::Tool::ALL, false))?;
+        runtime.block_on(host::ensure(&system.contract, objects, &host::programs::Tool::ALL, &[], false))?;
     }
     runtime.block_on(Embedded::default().check())
 }

@@ -62,8 +62,11 @@ fn allow_low_ports(spec: &mut Value) {
 /// Adapts the objects to a cluster that finds stand-ins by image name: listeners get their ports as arguments.
 pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     each_container(&mut objects, |container, context| {
-        if let Some((ports, jobs)) = image(container, images).and_then(|image| as_listener(image, context.ends)) {
+        let Some(image) = image(container, images) else { return };
+        if let Some((ports, jobs)) = as_listener(image, context.ends) {
             listen(container, ports, jobs, context);
+        } else if let ImageSource::Image(other) = &image.runs {
+            container["image"] = other.as_str().into();
         }
     });
     objects
@@ -143,8 +146,22 @@ pub fn pod_spec_path(object: &Value) -> Option<&'static str> {
 
 /// The contract's entry for a container's image.
 fn image<'a>(container: &Value, images: &'a [Image]) -> Option<&'a Image> {
-    let name = without_tag(container["image"].as_str().unwrap_or_default());
-    images.iter().find(|image| pattern::matches(&image.name.value, name))
+    entry(container["image"].as_str().unwrap_or_default(), images)
+}
+
+/// The contract's entry for an image.
+pub fn entry<'a>(name: &str, images: &'a [Image]) -> Option<&'a Image> {
+    images.iter().find(|image| pattern::matches(&image.name.value, without_tag(name)))
+}
+
+/// Whether something else runs under the name of an image.
+pub fn has_stand_in(name: &str, images: &[Image]) -> bool {
+    entry(name, images).is_some_and(|image| image.stand_in().is_some())
+}
+
+/// The images of an object's containers.
+pub fn names(object: &Value) -> impl Iterator<Item = &str> {
+    containers(object).filter_map(|container| container["image"].as_str()).filter(|name| !name.is_empty())
 }
 
 /// The arguments that make this program a listener.

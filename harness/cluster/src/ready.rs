@@ -4,7 +4,7 @@ use crate::startup::Workload;
 use crate::view::Snapshot;
 use gauntlet_core::contract;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
-use k8s_openapi::api::core::v1::{Container, ContainerState, ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::{Container, ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -182,11 +182,19 @@ pub fn pod_problem(pod: &Pod) -> Option<String> {
 
 /// A container's termination message, from the node or the program itself.
 pub fn termination_message(pod: &Pod, container: &str) -> Option<String> {
-    let status = pod.status.as_ref()?;
-    let mut statuses = [&status.init_container_statuses, &status.container_statuses].into_iter().flatten().flatten();
-    let status = statuses.find(|status| status.name == container)?;
-    let ends = [&status.state, &status.last_state].into_iter().flatten().filter_map(|it| it.terminated.as_ref());
-    ends.filter_map(|end| end.message.clone()).find(|message| !message.is_empty())
+    terminations(pod, container).filter_map(|end| end.message.clone()).find(|message| !message.is_empty())
+}
+
+/// Whether the container was last killed at its memory limit.
+pub fn was_oom_killed(pod: &Pod, container: &str) -> bool {
+    terminations(pod, container).next().is_some_and(|end| end.reason.as_deref() == Some("OOMKilled"))
+}
+
+/// The latest first.
+fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
+    let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
+    let statuses = lists.flatten().flatten().filter(move |status| status.name == container);
+    statuses.flat_map(|status| [&status.state, &status.last_state]).flatten().filter_map(|it| it.terminated.as_ref())
 }
 
 /// The pod's name, with a container's last termination if there is one.

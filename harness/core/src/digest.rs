@@ -23,12 +23,16 @@ pub struct Digest {
     pub system: String,
     /// Digest of the overlay's rendered objects, before a provider adapts them.
     pub overlay: String,
+    /// Digest of the [real images](crate::supply::digest) that Gauntlet has supplied.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub images: Option<String>,
 }
 
 impl Digest {
     /// The `--expect-digest` option that pins a command to this deployment.
     pub fn option(&self) -> String {
-        format!("--expect-digest system={},overlay={}", abbreviated(&self.system), abbreviated(&self.overlay))
+        let images = self.images.as_ref().map(|images| format!(",images={}", abbreviated(images))).unwrap_or_default();
+        format!("--expect-digest system={},overlay={}{images}", abbreviated(&self.system), abbreviated(&self.overlay))
     }
 }
 
@@ -42,14 +46,17 @@ pub fn abbreviated(digest: &str) -> &str {
 pub struct Expected {
     pub system: Option<String>,
     pub overlay: Option<String>,
+    pub images: Option<String>,
 }
 
 impl Expected {
     /// One sentence for each digest that does not match.
     pub fn differences(&self, found: &Digest) -> Vec<String> {
+        let images = found.images.clone().unwrap_or_else(|| "none".to_owned());
         let parts = [
             ("the system's folder", &self.system, &found.system),
             ("the rendered overlay", &self.overlay, &found.overlay),
+            ("an image", &self.images, &images),
         ];
         let differs = |(what, expected, found): (&str, &Option<String>, &String)| {
             let expected = expected.as_ref().filter(|expected| !found.starts_with(expected.as_str()))?;
@@ -70,7 +77,8 @@ impl FromStr for Expected {
             let place = match what.trim() {
                 "system" => &mut expected.system,
                 "overlay" => &mut expected.overlay,
-                _ => return Err(format!("`{part}` is neither system=DIGEST nor overlay=DIGEST")),
+                "images" => &mut expected.images,
+                _ => return Err(format!("`{part}` is neither system=DIGEST, overlay=DIGEST nor images=DIGEST")),
             };
             if !(MIN_DIGITS..=64).contains(&digest.len()) || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) {
                 return Err(format!("`{digest}` is not a digest: expected {MIN_DIGITS} to 64 hexadecimal digits"));
@@ -116,7 +124,7 @@ mod tests {
     use serde_json::json;
 
     fn digest() -> Digest {
-        Digest { system: of_bytes(b"system"), overlay: of_bytes(b"overlay") }
+        Digest { system: of_bytes(b"system"), overlay: of_bytes(b"overlay"), images: None }
     }
 
     #[test]
@@ -144,9 +152,9 @@ mod tests {
     #[test]
     fn either_part_is_optional_and_invalid_input_is_reported() {
         let only = "overlay=sha256:0123ABCDEF".parse::<Expected>().unwrap();
-        assert_eq!(only, Expected { system: None, overlay: Some("0123abcdef".into()) });
+        assert_eq!(only, Expected { system: None, overlay: Some("0123abcdef".into()), images: None });
         for (text, says) in [
-            ("", "neither system=DIGEST nor overlay=DIGEST"),
+            ("", "neither system=DIGEST, overlay=DIGEST nor images=DIGEST"),
             ("0123456789ab", "neither"),
             ("system=0123", "`0123` is not a digest"),
             ("system=not-hexadecimal", "is not a digest"),

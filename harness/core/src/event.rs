@@ -251,10 +251,9 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         differs: Vec<String>,
     },
-    /// Images for which a different release than the named one runs, with the version that it reports. Recorded only if
-    /// there are any.
-    OtherReleases {
-        images: BTreeMap<String, String>,
+    /// What runs for the images that have no stand-in, on a cluster to which Gauntlet supplies them.
+    Images {
+        images: crate::supply::Supplies,
     },
     /// A note on the deployment, like those in the run header, that was only discovered later.
     Remark {

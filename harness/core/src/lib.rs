@@ -82,6 +82,7 @@ pub mod scenario;
 pub mod schema1;
 pub mod seed;
 pub mod suggest;
+pub mod supply;
 pub mod terminal;
 pub mod timeline;
 pub mod verdict;

@@ -12,6 +12,7 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_node::agent::load::Load;
+use embedded_node::image::{Catalogue, LateImages};
 use embedded_traffic::{Counters, TrafficFault};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -71,6 +72,10 @@ pub enum Request {
     NetworkRules,
     /// The delays that affected a pod; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
+    /// The hosts outside of the cluster that a pod has looked for in vain; the reply is a list of names.
+    MissedHosts { namespace: String, pod: String },
+    /// The images that were first asked for after the start; the reply is [`LateImages`].
+    LateImages,
     /// When the rules of Services were overdue; the reply is a list of time ranges.
     LateServiceRules,
     /// Makes DNS forget its cached answers.
@@ -180,6 +185,14 @@ impl Client {
         self.ask(&Request::MetDelays { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
     }
 
+    pub async fn missed_hosts(&self, namespace: &str, pod: &str) -> Result<Vec<String>> {
+        self.ask(&Request::MissedHosts { namespace: namespace.to_owned(), pod: pod.to_owned() }).await
+    }
+
+    pub async fn late_images(&self) -> Result<LateImages> {
+        self.ask(&Request::LateImages).await
+    }
+
     pub async fn late_service_rules(&self) -> Result<Vec<Range<SystemTime>>> {
         self.ask(&Request::LateServiceRules).await
     }
@@ -265,9 +278,10 @@ pub(crate) async fn serve(
     nodes: Arc<dyn NodeFaults>,
     network: Arc<dyn NetworkFaults>,
     control_plane: Arc<dyn ControlPlaneFaults>,
+    images: Arc<Catalogue>,
     shutdown: CancellationToken,
 ) {
-    let server = Arc::new(Server { info, nodes, network, control_plane, shutdown: shutdown.clone() });
+    let server = Arc::new(Server { info, nodes, network, control_plane, images, shutdown: shutdown.clone() });
     loop {
         let accepted = tokio::select! {
             () = shutdown.cancelled() => return,
@@ -287,6 +301,7 @@ struct Server {
     nodes: Arc<dyn NodeFaults>,
     network: Arc<dyn NetworkFaults>,
     control_plane: Arc<dyn ControlPlaneFaults>,
+    images: Arc<Catalogue>,
     shutdown: CancellationToken,
 }
 
@@ -329,6 +344,8 @@ impl Server {
             Request::NetworkCounters { id } => self.network.counters(&id).await.and_then(value),
             Request::NetworkRules => self.network.rules().await.and_then(value),
             Request::MetDelays { namespace, pod } => value(self.network.met_delays(&namespace, &pod)),
+            Request::MissedHosts { namespace, pod } => value(self.network.missed_hosts(&namespace, &pod)),
+            Request::LateImages => value(self.images.late()),
             Request::LateServiceRules => value(self.network.late_service_rules()),
             Request::FlushDnsCache => {
                 self.network.flush_dns_cache();
@@ -378,6 +395,10 @@ mod tests {
 
         fn met_delays(&self, _: &str, pod: &str) -> Vec<Delay> {
             vec![Delay { kind: DelayKind::DnsCache, of: pod.to_owned(), ms: 7 }]
+        }
+
+        fn missed_hosts(&self, _: &str, _: &str) -> Vec<String> {
+            vec![]
         }
 
         fn late_service_rules(&self) -> Vec<Range<SystemTime>> {
@@ -469,7 +490,15 @@ mod tests {
         let shutdown = CancellationToken::new();
         let listener = UnixListener::bind(&socket).unwrap();
         let (nodes, network, control_plane) = (Arc::new(Nodes), Arc::new(Network), Arc::new(ControlPlane));
-        let server = tokio::spawn(serve(listener, info(), nodes, network, control_plane, shutdown.clone()));
+        let server = tokio::spawn(serve(
+            listener,
+            info(),
+            nodes,
+            network,
+            control_plane,
+            Arc::new(Catalogue::new(vec![])),
+            shutdown.clone(),
+        ));
         let client = Client::new(&socket);
         assert_eq!(client.info().await.unwrap(), info());
         let container = |pod: &str| ContainerId { namespace: "ns".into(), pod: pod.into(), container: "c".into() };

@@ -10,9 +10,11 @@ use std::time::Duration;
 use embedded_apimachinery::{Api, Store, timestamp};
 use embedded_apiserver::{ApiServer, Options, Pki, Server};
 use embedded_controllers::platform;
+use embedded_images::{Failure, service};
 use embedded_network::address::{CONTROL_PLANE, KUBERNETES_SERVICE};
 use embedded_network::outside::{HOSTS, Host};
 use embedded_network::{ClusterNetwork, Delays};
+use embedded_node::image::Catalogue;
 use tokio::net::UnixListener;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -66,7 +68,8 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
 
     let api = ApiServer::new(Arc::new(Store::default()), Options::default());
     bootstrap::run(api.as_ref(), API_PORT, config.metrics).doing(|| "create the cluster's first objects")?;
-    let nodes = Nodes::new(config, api.clone(), network.clone())?;
+    let (catalogue, pulls) = catalogue(config)?;
+    let nodes = Nodes::new(config, api.clone(), network.clone(), catalogue.clone())?;
     let kubelet = nodes.kubelet();
 
     let info = ClusterInfo {
@@ -80,7 +83,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         enforces_limits: nodes.enforces_limits(),
         outside: HOSTS.iter().map(outside_host).collect(),
     };
-    let socket = listen_to_administrators(config)?;
+    let socket = listen_to_user(config, &paths.admin_socket())?;
     let dyn_api: Arc<dyn Api> = api.clone();
     let faults = Arc::new(PodNetwork { api: dyn_api.clone(), network: network.clone() });
     let platform = platform::Config {
@@ -126,8 +129,9 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         always_ok(embedded_scheduler::run(dyn_api.clone(), life))
     });
     let control_plane = nodes.control_plane_faults(switches);
-    let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, control_plane, shutdown.clone());
+    let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, control_plane, catalogue, shutdown.clone());
     parts.add("admin socket", always_ok(admin));
+    parts.add("pulls", pulls);
     parts.add("nodes", nodes.run(shutdown.clone()));
     let mut cluster = Cluster { info, tasks: parts.tasks };
     tokio::select! {
@@ -188,22 +192,40 @@ async fn always_ok(part: impl Future<Output = ()>) -> Result<()> {
     Ok(())
 }
 
-/// Binds the admin socket. Any user who may read the cluster's files may also write to it.
-fn listen_to_administrators(config: &Config) -> Result<UnixListener> {
-    let path = config.paths().admin_socket();
+/// The images of the cluster, and the part that passes its requests for further ones to the user's process.
+fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = std::io::Result<()>> + use<>)> {
+    let (sender, requests) = tokio::sync::mpsc::unbounded_channel();
+    let service = config.pulls.is_some().then_some(sender);
+    let catalogue = Arc::new(Catalogue::new(config.images.clone()).pulling(config.image_cache.clone(), service));
+    for (name, image) in config.pulled.clone() {
+        catalogue.answered((name, image.ok_or_else(|| Failure::Unavailable("it has no packaged program".to_owned()))));
+    }
+    let (socket, own) = (listen_to_user(config, &config.paths().pull_socket())?, catalogue.clone());
+    let pulls = async move {
+        service::ask(socket.accept().await?.0, requests, |answer| own.answered(answer)).await;
+        Ok(())
+    };
+    Ok((catalogue, pulls))
+}
+
+/// Binds a socket. Any user who may read the cluster's files may also write to it.
+fn listen_to_user(config: &Config, path: &Path) -> Result<UnixListener> {
     let mode = config.file_mode();
-    let listener = UnixListener::bind(&path);
+    let listener = UnixListener::bind(path);
     let opened = listener.and_then(|listener| {
-        fs::set_permissions(&path, fs::Permissions::from_mode(mode | (mode & 0o444) >> 1))?;
+        fs::set_permissions(path, fs::Permissions::from_mode(mode | (mode & 0o444) >> 1))?;
         Ok(listener)
     });
-    opened.doing(|| "listen on the admin socket")
+    opened.doing(|| format!("listen on {}", path.display()))
 }
 
 async fn make_network(config: &Config, directory: &Path) -> Result<ClusterNetwork> {
     let network = ClusterNetwork::create(directory).await.doing(|| "create the cluster's network")?;
     for (name, index) in config.node_indices() {
         network.add_node(&name, index).await.doing(|| "give a node its address")?;
+    }
+    for host in &config.allowed_hosts {
+        network.allow_host(host).await.doing(|| format!("let pods reach {host}"))?;
     }
     Ok(network)
 }

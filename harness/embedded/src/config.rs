@@ -1,13 +1,15 @@
 //! The configuration and file paths of an embedded cluster.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use embedded_apimachinery::delays::Draw;
+use embedded_images::{Image, Settings};
 use embedded_network::NodeIndex;
-use embedded_node::image::ImageRecipe;
+use embedded_network::egress::AllowedHost;
+use embedded_node::image::ImageSpec;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -92,7 +94,20 @@ pub struct Config {
     pub ids: Vec<u32>,
     /// Additional image recipes, which take precedence over the built-in ones.
     #[serde(default)]
-    pub images: Vec<ImageRecipe>,
+    pub images: Vec<ImageSpec>,
+    /// Real images that are in the cache, by their names in pods; `None` where the packaged program runs. They take
+    /// precedence over recipes.
+    #[serde(default)]
+    pub pulled: BTreeMap<String, Option<Image>>,
+    /// Where further images come from. Without it, only recipes run for them.
+    #[serde(default)]
+    pub pulls: Option<Settings>,
+    /// The folder of the cache. Set by the launcher.
+    #[serde(default)]
+    pub image_cache: PathBuf,
+    /// Hosts outside of the cluster that pods may reach.
+    #[serde(default)]
+    pub allowed_hosts: Vec<AllowedHost>,
 }
 
 /// One node.
@@ -149,6 +164,10 @@ impl Config {
             rootless: false,
             ids: Vec::new(),
             images: Vec::new(),
+            pulled: BTreeMap::new(),
+            pulls: None,
+            image_cache: PathBuf::new(),
+            allowed_hosts: Vec::new(),
         }
     }
 
@@ -196,7 +215,9 @@ impl Config {
 
     /// All ids that its containers need, with those that images bring.
     pub(crate) fn wanted_ids(&self) -> BTreeSet<u32> {
-        let of_images = self.images.iter().flat_map(|image| image.user.split(':')).filter_map(|id| id.parse().ok());
+        let of_pulled = self.pulled.values().flatten().flat_map(|image| &image.config.user);
+        let users = self.images.iter().map(|image| &image.user).chain(of_pulled);
+        let of_images = users.flat_map(|user| user.split(':')).filter_map(|id| id.parse().ok());
         self.ids.iter().copied().chain(of_images).collect()
     }
 
@@ -307,6 +328,11 @@ impl Paths {
     /// The socket for node-level faults.
     pub fn admin_socket(&self) -> PathBuf {
         self.directory.join("admin.sock")
+    }
+
+    /// The socket to which the process that pulls images connects.
+    pub fn pull_socket(&self) -> PathBuf {
+        self.directory.join("pull.sock")
     }
 
     /// The server's log.

@@ -13,7 +13,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{Report, SUBCOMMAND};
 use crate::state::{ClusterInfo, last_words};
-use crate::{cgroups, rootless};
+use crate::{cgroups, images, rootless};
 
 const LOG_TAIL_LINES: usize = 12;
 
@@ -24,6 +24,7 @@ const LOG_TAIL_LINES: usize = 12;
 pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
     config.check()?;
     let until = Instant::now() + deadline;
+    config.image_cache = images::folder(&config.state_dir, config.host_access)?;
     let command = if rootless::is_needed() {
         rootless::supervisor(&mut config)?
     } else {
@@ -49,7 +50,13 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
     let _ = lifeline.write_all(line.as_bytes()).await;
     let mut reports = BufReader::new(output).lines();
     match timeout_at(until, next_report(&mut reports)).await {
-        Ok(Some(Report::Ready(info))) => Ok(Handle { info, detached: config.detached, lifeline, reports, supervisor }),
+        Ok(Some(Report::Ready(info))) => {
+            let handle = Handle { info, detached: config.detached, lifeline, reports, supervisor };
+            match images::start_service(&config) {
+                Ok(()) => Ok(handle),
+                Err(error) => handle.stop(deadline).await.and(Err(error)),
+            }
+        }
         Ok(Some(Report::Failed(error))) => Err(error),
         Ok(Some(Report::Ended) | None) => {
             let status = supervisor.wait().await.doing(|| "wait for the cluster's server")?;

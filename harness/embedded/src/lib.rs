@@ -9,7 +9,7 @@
 //! - [`config`]: the configuration; [`preflight`]: whether this machine can run it
 //! - [`mod@launch`]: the launcher's side; [`mod@clean`]: ending other processes' clusters, removing dead ones
 //! - [`admin`]: the socket for faults of nodes, of the API server and, in [`network_faults`], of the network
-//! - [`state`]: the state directory
+//! - [`state`]: the state directory; [`images`]: the cache of images in it
 //! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`: their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
 //! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: API server outages; `listeners`: its sockets; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
@@ -28,6 +28,7 @@ pub mod config;
 mod control_plane;
 mod error;
 mod id_map;
+pub mod images;
 pub mod launch;
 mod listeners;
 pub mod network_faults;
@@ -47,8 +48,9 @@ pub use clean::{clean, clean_dead, stop};
 pub use embedded_apimachinery::delays::{Delay, DelayKind};
 pub use embedded_apiserver::refusals;
 pub use embedded_controllers::platform::volumes::{LOCAL_PROVISIONER, PROVISIONER};
+pub use embedded_network::egress::AllowedHost;
 pub use embedded_node::agent::load::Load;
-pub use embedded_node::image::{ImageRecipe, RecipeFile};
+pub use embedded_node::image::{Catalogue, ImageSpec, RecipeFile};
 pub use embedded_node::programs::search_path;
 
 pub use config::{Capacity, Config, NodeConfig, default_state_dir};
@@ -69,6 +71,10 @@ pub fn dispatch() {
     let code = match arguments.next().as_deref() {
         Some(protocol::INSIDE) => server::main(),
         Some(protocol::CLEAN) => clean::main(arguments),
+        Some(protocol::LAYERS) => images::work(arguments),
+        Some(protocol::PULL) => {
+            images::serve(&arguments.next().unwrap_or_default()).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+        }
         Some(other) => {
             eprintln!("unexpected argument {other:?}");
             ExitCode::from(2)

@@ -54,6 +54,9 @@ pub trait NetworkFaults: Send + Sync {
     /// The delays that affected a pod.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
 
+    /// The hosts outside of the cluster that a pod has looked for in vain.
+    fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String>;
+
     /// When the rules of Services were overdue.
     fn late_service_rules(&self) -> Vec<Range<SystemTime>>;
 
@@ -87,6 +90,10 @@ impl NetworkFaults for PodNetwork {
 
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         self.network.met_delays().of(namespace, pod)
+    }
+
+    fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
+        self.network.egress().missed(namespace, pod)
     }
 
     fn late_service_rules(&self) -> Vec<Range<SystemTime>> {

@@ -43,13 +43,17 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    pub fn new(config: &Config, api: Arc<ApiServer>, network: ClusterNetwork) -> Result<Self> {
+    pub fn new(
+        config: &Config,
+        api: Arc<ApiServer>,
+        network: ClusterNetwork,
+        catalogue: Arc<Catalogue>,
+    ) -> Result<Self> {
         let paths = config.paths();
         let runtime = Runc::new(paths.nodes().join("runtime"), paths.cgroup()).doing(|| "use the container runtime")?;
         let (container_runtime, enforces_limits) = (runtime.version(), runtime.enforces_limits());
         let indices = config.node_indices();
         let tokens = api.clone();
-        let catalogue = Catalogue::new(config.images.clone());
         let images = catalogue.names();
         let host_paths = if config.host_access {
             HostPaths::of_machine(paths.volumes())

@@ -17,6 +17,12 @@ pub(crate) const INSIDE: &str = "--inside";
 /// The argument that makes it remove what a dead cluster left; an id and the state directory follow.
 pub(crate) const CLEAN: &str = "--clean";
 
+/// The argument that makes it a worker of the cache of images.
+pub(crate) const LAYERS: &str = "--layers";
+
+/// The argument that makes it pull images for a cluster.
+pub(crate) const PULL: &str = "--pull";
+
 /// A line from the server or its supervisor.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -20,16 +20,6 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{CLEAN, Report, SUBCOMMAND};
 
-/// Maps the user to root and the cluster's root to 1, so that files can be chowned from one to the other.
-const GIVE_CLUSTERS: [&str; 6] = [
-    "--map-root-user",
-    "--map-auto",
-    "--",
-    "sh",
-    "-c",
-    "mkdir -p clusters && chown 1:1 clusters && chgrp 1 . && chmod 710 .",
-];
-
 /// Whether only programs with a profile get user namespaces, as on Ubuntu since 24.04.
 const APPARMOR_RESTRICTS: &str = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
 
@@ -92,14 +82,14 @@ pub(crate) fn clean(state_dir: &Path, id: &str) -> Result<()> {
 }
 
 /// Runs a program as root of a new user namespace. Its process is the one that is started here.
-fn within(program: &Path) -> Command {
+pub(crate) fn within(program: &Path) -> Command {
     let mut command = Command::new("unshare");
     command.args(["--user", "--map-auto", "--setuid", "0", "--setgid", "0", "--"]).arg(program).current_dir("/");
     command
 }
 
 /// Makes the state directory a place for both sides; returns this program's copy in it.
-fn prepare(state_dir: &Path) -> Result<PathBuf> {
+pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     let unusable = |reason: String| Error::StateDir { path: state_dir.to_owned(), reason };
     let io = |error: std::io::Error| unusable(error.to_string());
     fs::create_dir_all(state_dir).map_err(io)?;
@@ -108,14 +98,27 @@ fn prepare(state_dir: &Path) -> Result<PathBuf> {
     if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() {
         return Err(unusable("it is not a directory owned by this user".into()));
     }
-    let mut give = Command::new("unshare");
-    succeeds(give.arg("--user").args(GIVE_CLUSTERS).current_dir(state_dir)).map_err(unusable)?;
+    with_both_roots("mkdir -p clusters && chown 1:1 clusters && chgrp 1 . && chmod 710 .", state_dir)
+        .map_err(unusable)?;
     let program = fs::canonicalize(state_dir).map_err(io)?.join("program");
     copy(&own_program()?, &program).map_err(io)?;
     let mut reach = within(Path::new("test"));
     succeeds(reach.arg("-x").arg(&program))
         .map_err(|_| unusable("a parent directory is not accessible to other users, including the cluster's".into()))?;
     Ok(program)
+}
+
+/// Creates a folder that only the clusters' root may enter.
+pub(crate) fn give(folder: &Path) -> Result<()> {
+    let (parent, name) = (folder.parent().unwrap_or(folder), folder.file_name().unwrap_or_default().display());
+    let given = with_both_roots(&format!("mkdir -p -m 700 {name} && chown 1:1 {name}"), parent);
+    given.map_err(|reason| Error::StateDir { path: folder.to_owned(), reason })
+}
+
+/// Runs a script with the user as root and the clusters' root as 1, so that files can be given from one to the other.
+fn with_both_roots(script: &str, folder: &Path) -> Result<(), String> {
+    let mut command = Command::new("unshare");
+    succeeds(command.args(["--user", "--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(folder))
 }
 
 fn own_program() -> Result<PathBuf> {

@@ -76,7 +76,7 @@ fn clean_remains(config: &Config, paths: &Paths) -> Result<()> {
 
 /// Enters a user namespace if one is needed; returns the path by which this program can be started afterwards.
 fn isolate(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
-    if user_namespace::is_wanted(config) {
+    if user_namespace::is_wanted(config.host_access) {
         return user_namespace::enter(config, paths);
     }
     if let Ids::Mapped(maps) = preflight::ids(config) {

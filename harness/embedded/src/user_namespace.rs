@@ -22,7 +22,7 @@ use crate::error::{Doing, Error, Result};
 
 /// The host id of a cluster's root. Pod ids are mapped from there on: the upper half of all ids, which systemd's list
 /// of ranges (<https://systemd.io/UIDS-GIDS>) leaves unassigned.
-const FIRST: u32 = 1 << 31;
+pub(crate) const FIRST: u32 = 1 << 31;
 const COUNT: u32 = u32::MAX - FIRST;
 
 /// The program's name in the state directory, where the cluster can reach it.
@@ -31,9 +31,9 @@ const PROGRAM: &str = "program";
 /// Whether a cluster should have a user namespace: the host's root starts it, without host access.
 ///
 /// Root in a container's user namespace is already unprivileged, and has no other ids to map.
-pub(crate) fn is_wanted(config: &Config) -> bool {
+pub(crate) fn is_wanted(host_access: bool) -> bool {
     let map = fs::read_to_string("/proc/self/uid_map").unwrap_or_default();
-    geteuid().is_root() && !config.host_access && has_all_ids(&map)
+    geteuid().is_root() && !host_access && has_all_ids(&map)
 }
 
 fn has_all_ids(uid_map: &str) -> bool {
@@ -49,10 +49,15 @@ pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     cgroups::delegate(paths, FIRST)?;
     let own = std::env::current_exe().doing(|| "find this program")?;
     let program = show_files(&own, &config.state_dir)?;
-    let map = format!("0 {FIRST} {COUNT}\n");
-    become_root(&[map.clone(), map])?;
+    become_cluster_root()?;
     config.use_program(&own, &program);
     Ok(program)
+}
+
+/// Enters a new user namespace with the ids that all clusters of root have.
+pub(crate) fn become_cluster_root() -> Result<()> {
+    let map = format!("0 {FIRST} {COUNT}\n");
+    become_root(&[map.clone(), map])
 }
 
 /// The cluster removes its directory itself, so the one above is its own, too. The state directory only has to let it through.

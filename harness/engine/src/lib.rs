@@ -53,6 +53,7 @@ pub mod scenario;
 pub mod setup;
 mod start_logs;
 pub mod startup;
+mod supplies;
 pub mod worker;
 
 pub use context::ScenarioContext;

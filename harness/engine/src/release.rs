@@ -4,6 +4,7 @@ use crate::context::ScenarioContext;
 use crate::diagnostics;
 use crate::setup::{System, expected_workloads};
 use crate::startup::{NotUp, Start};
+use crate::supplies;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::images::listens_on;
@@ -12,6 +13,7 @@ use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::{Provider, prerequisites, tokens};
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
+use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Check, CheckResult, Error, Finding};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -59,9 +61,11 @@ impl Release {
     }
 
     /// The release of a system that is deployed before another.
-    pub(crate) async fn before(system: &System, provider: &dyn Provider) -> Result<Self, Error> {
+    pub(crate) async fn before(system: &System, provider: &dyn Provider, supplied: &Supplies) -> Result<Self, Error> {
         let objects = adapted(provider, system.render().await?.objects.clone(), system);
-        Ok(Self::new(system.clone(), objects))
+        let mut system = system.clone();
+        system.supplies = supplies::used(supplied, &system, &objects);
+        Ok(Self::new(system, objects))
     }
 
     /// Whether a rollout prunes objects that only the previous release had: Helm does, `kubectl apply` does not.

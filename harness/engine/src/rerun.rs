@@ -7,7 +7,7 @@ use gauntlet_core::Seed;
 const NAMING: [&str; 7] = ["--system", "--overlay", "--mutant", "--cluster", "--only", "--skip", "--disable"];
 
 /// The parts that a rerun command adds to the original arguments.
-const ADDED: [&str; 5] = ["--expect-digest system=", ",overlay=", "--seed", "--exact", "--only"];
+const ADDED: [&str; 6] = ["--expect-digest system=", ",overlay=", ",images=", "--seed", "--exact", "--only"];
 
 /// A run's arguments, in shell syntax.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use crate::release::{Release, adapted};
 use crate::rerun::RerunCommand;
 use crate::retained::Keep;
 use crate::setup::{Stages, System, elapsed_ms};
+use crate::supplies;
 use crate::worker;
 use gauntlet_chaos::Journal;
-use gauntlet_cluster::host::release;
 use gauntlet_cluster::{Provider, tokens};
 use gauntlet_core::baseline::{Baseline, Measurement, Origin};
 use gauntlet_core::contract::Deployment;
@@ -24,6 +24,7 @@ use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_core::supply::{self, Supplies};
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Metric, Redactor, RunId, Seed, Verdict, conformance};
 use serde_json::Value;
@@ -260,11 +261,16 @@ fn digest(
     emitter: &Emitter,
     listing: &Result<String, Error>,
     objects: &[Value],
+    supplied: &Supplies,
     expected: &Expected,
 ) -> Option<Digest> {
     match listing {
         Ok(listing) => {
-            let digest = Digest { system: digest::of_bytes(listing.as_bytes()), overlay: digest::of_objects(objects) };
+            let digest = Digest {
+                system: digest::of_bytes(listing.as_bytes()),
+                overlay: digest::of_objects(objects),
+                images: supply::digest(supplied),
+            };
             let differs = expected.differences(&digest);
             emitter.emit(Event::DeploymentDigest { digest: digest.clone(), differs });
             Some(digest)
@@ -325,16 +331,12 @@ async fn execute(
     interrupted: CancellationToken,
 ) -> ExitCode {
     let stages = Stages { emitter };
-    let listing = listing::of(&options.system.folder);
+    let (listing, supplied) = (listing::of(&options.system.folder), options.provider.supplies().await);
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {
         Ok(rendered) => {
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
-            let images = release::others(&rendered.objects, &options.versions);
-            let digest = digest(emitter, &listing, &rendered.objects, &options.expected);
-            if !images.is_empty() {
-                emitter.emit(Event::OtherReleases { images });
-            }
+            let digest = digest(emitter, &listing, &rendered.objects, &supplied, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
             let promised = options.system.deployment().filter(|_| options.system.has_own_contract());
             let misfits = promised.and_then(|it| misfits(it, &rendered.objects));
@@ -357,6 +359,7 @@ async fn execute(
         Err(setup_error) => (vec![], vec![], Some(setup_error)),
     };
     options.system = options.system.with_containers(&objects);
+    options.system.supplies = supplies::used(&supplied, &options.system, &objects);
     options.redactor.learn(objects.iter().chain(&options.system.left_out));
     let (run, folder, bounds) = (options.run.to_string(), options.folder.path().to_owned(), options.diagnostics.bounds);
     let collector =
@@ -368,13 +371,18 @@ async fn execute(
     let workers = options.parallel.clamp(1, options.scenarios.len().max(1));
     let queue = options.scenarios.iter().copied().collect();
     let (previous, setup_error) = match (&options.system.previous, setup_error) {
-        (Some(previous), None) => match Release::before(previous, options.provider.as_ref()).await {
+        (Some(previous), None) => match Release::before(previous, options.provider.as_ref(), &supplied).await {
             Ok(release) => (Some(Arc::new(release)), None),
             Err(error) => (None, Some(error)),
         },
         (_, setup_error) => (None, setup_error),
     };
     previous.iter().for_each(|release| options.redactor.learn(&release.objects));
+    let systems = previous.iter().map(|release| &release.system).chain([&options.system]);
+    let images: Supplies = systems.flat_map(|system| system.supplies.clone()).collect();
+    if !images.is_empty() {
+        emitter.emit(Event::Images { images });
+    }
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
     let shared = Arc::new(Shared {

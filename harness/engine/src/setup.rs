@@ -22,6 +22,7 @@ use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::remark::Remark;
+use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Observations};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,6 +60,8 @@ pub struct System {
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
     pub is_previous_implied: bool,
+    /// What runs for its images, where Gauntlet supplies them.
+    pub(crate) supplies: Supplies,
     rendered: Arc<OnceCell<Rendered>>,
     rendered_steps: Arc<OnceCell<BTreeMap<String, Vec<Value>>>>,
 }
@@ -83,6 +86,7 @@ impl System {
             left_out,
             previous: None,
             is_previous_implied: false,
+            supplies: Supplies::new(),
             rendered,
             rendered_steps: Arc::default(),
         }

@@ -1,5 +1,5 @@
 //! Reads logs while a deployment starts: those of crashing containers for the user, who need not wait for the verdict
-//! to see them, and those of running jobs for signs of progress.
+//! to see them, and those of starting workloads for signs of progress.
 
 use crate::startup::{Start, last_lines};
 use gauntlet_cluster::Progress;
@@ -13,18 +13,18 @@ use tokio::time::Instant;
 /// The time from a first crash until its log is shown. Many healthy programs are up by their second attempt.
 const SHOWN_AFTER: Duration = Duration::from_secs(20);
 
-/// The interval between two looks at the logs of jobs.
-const JOBS_READ_EVERY: Duration = Duration::from_secs(5);
+/// The interval between two looks for progress.
+const READ_EVERY: Duration = Duration::from_secs(5);
 
-/// Lines of a job's log that one look reads.
-const JOB_LINES: i64 = 5;
+/// Lines of a log that one look reads.
+const LINES: i64 = 5;
 
 /// What has been read so far.
 #[derive(Default)]
 pub(crate) struct StartLogs {
     first_crashes: BTreeMap<Workload, Instant>,
     shown: BTreeSet<Workload>,
-    jobs_read: Option<Instant>,
+    progress_read: Option<Instant>,
 }
 
 impl StartLogs {
@@ -44,18 +44,18 @@ impl StartLogs {
         }
     }
 
-    /// Passes the ends of the logs of running jobs to `startup`.
-    pub async fn read_jobs(&mut self, start: &Start<'_>, snapshot: &Snapshot, startup: &mut Startup) {
-        if self.jobs_read.is_some_and(|at| at.elapsed() < JOBS_READ_EVERY) {
+    /// Passes the ends of the logs of starting workloads to `startup`.
+    pub async fn read_progress(&mut self, start: &Start<'_>, snapshot: &Snapshot, startup: &mut Startup) {
+        if self.progress_read.is_some_and(|at| at.elapsed() < READ_EVERY) {
             return;
         }
-        self.jobs_read = Some(Instant::now());
-        for job in start.workloads {
-            let Some((pod, container)) = job.working(snapshot) else { continue };
-            let place = ContainerRef { namespace: &job.namespace, pod: &pod, container: &container };
-            match exec::logs(start.cluster.access(), place, false, Some(JOB_LINES)).await {
-                Ok(tail) => startup.read_log(Instant::now(), job, &tail),
-                // The job then has the time of one that writes nothing.
+        self.progress_read = Some(Instant::now());
+        for workload in start.workloads {
+            let Some((pod, container)) = workload.working(snapshot) else { continue };
+            let place = ContainerRef { namespace: &workload.namespace, pod: &pod, container: &container };
+            match exec::logs(start.cluster.access(), place, false, Some(LINES)).await {
+                Ok(tail) => startup.read_log(Instant::now(), workload, &tail),
+                // It then has the time of one that writes nothing.
                 Err(error) => tracing::debug!(%error, "the log of {place} cannot be read"),
             }
         }

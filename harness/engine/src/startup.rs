@@ -1,11 +1,15 @@
 //! Waits until a deployment is up or certain to fail, and reports the causes as check results.
 
+use crate::bus::Emitter;
 use crate::invented::{excuse_dependents, unless_invented};
 use crate::overload::Processors;
+use crate::release::Release;
 use crate::setup::System;
 use crate::start_logs::StartLogs;
+use crate::supplies::{self, Failing};
 use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::images;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, Workload, awaited_driver, below_minimum, late_policies,
@@ -14,9 +18,11 @@ use gauntlet_cluster::startup::{
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::contract::Deployment;
+use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::finding::{Delay, StartupCause};
 use gauntlet_core::manifests::room;
 use gauntlet_core::proposal::official_image_meant;
+use gauntlet_core::supply::Supply;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, expectation, names};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -67,6 +73,22 @@ impl From<Error> for NotUp {
     fn from(error: Error) -> Self {
         Self::Error(error)
     }
+}
+
+/// Checks, before a cluster is started, that a release has its images.
+///
+/// # Errors
+/// One does not exist, which breaks a check of `scenario`; or one cannot be had, which is also emitted.
+pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), NotUp> {
+    let deployment = release.system.known_deployment()?;
+    let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
+    let missing: Vec<CheckResult> = supplies::missing(release).into_iter().map(broken).collect();
+    if !missing.is_empty() {
+        return Err(NotUp::Broken(missing));
+    }
+    let Some(error) = supplies::unavailable(release) else { return Ok(()) };
+    emitter.emit(Event::Error { stage: Stage::Cluster, message: error.message.clone(), hints: error.hints.clone() });
+    Err(error.into())
 }
 
 /// The start of a deployment on a cluster.
@@ -132,14 +154,16 @@ impl Start<'_> {
     /// # Errors
     /// The cluster lacks the driver of a volume.
     async fn await_certainty(&self, within: Duration, progress: &dyn Progress) -> Result<Vec<Problem>, Error> {
-        let mut startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
+        let is_unknown = |supply: &Supply| !matches!(supply, Supply::Packaged { because: None, .. });
+        let startup = Startup::new(self.cluster.is_simulated(), within).of(self.system.known_objects());
+        let mut startup = startup.with_unknown_programs(self.system.supplies.values().any(is_unknown));
         let (mut logs, begun) = (StartLogs::default(), Instant::now());
         self.view.complete().await;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let existing = Existing::read(self.access(), self.namespaces).await;
             let snapshot = self.view.snapshot();
-            logs.read_jobs(self, &snapshot, &mut startup).await;
+            logs.read_progress(self, &snapshot, &mut startup).await;
             let present = self.problems(&snapshot, &existing);
             let mut certain = startup.certain(Instant::now(), self.workloads, &snapshot, &present);
             if self.is_any_excused(&mut startup, &certain, &snapshot).await {
@@ -212,7 +236,17 @@ impl Start<'_> {
         all.truncate(NAMED);
         let mut results = Vec::new();
         for (problem, outcome) in all {
-            let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
+            let mut log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
+            if problem
+                .pod_in(&snapshot)
+                .zip(problem.container.as_ref())
+                .is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
+            {
+                log.push("(OOMKilled: it has reached its memory limit)".to_owned());
+            }
+            if let Some(error) = self.excuse(&problem, &snapshot, &log).await {
+                return NotUp::Error(error.doing(does_not_start(&problem.workload)));
+            }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
             let busy = self.why_late(&problem, &snapshot, processors).await;
@@ -225,6 +259,25 @@ impl Start<'_> {
         }
         excuse_dependents(&mut results);
         NotUp::Broken(results)
+    }
+
+    /// Why a container that crashes or does not become ready might run elsewhere.
+    async fn excuse(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
+        let (name, pod) = (problem.pod.as_ref()?, json!(problem.pod_in(snapshot)?));
+        let pod = json!({"kind": "Pod", "spec": pod["spec"]});
+        let message = match &problem.cause {
+            StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. } => None,
+            StartupCause::NotReady { message, .. } => Some(self.redactor.text(message)),
+            _ => return None,
+        };
+        let lines: Vec<String> = log.iter().cloned().chain(message).collect();
+        let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
+        let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
+        images::containers(&pod).filter(is_meant).find_map(|container| {
+            let supply = self.system.supplies.get(container["image"].as_str()?)?;
+            Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts }
+                .excuse(self.system.known_objects())
+        })
     }
 
     /// Whether each pod of the problem's workload would fit on an empty node.
@@ -317,7 +370,7 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
                 Some(official) => format!("this cluster cannot run the image {image}; did you mean {official}?"),
                 None => format!("this cluster cannot run the image {image}: {message}"),
             },
-            "configure a replacement under `images` in the contract, or use a cluster that pulls it: --cluster kind",
+            supplies::WAYS_OUT[0],
         ),
         StartupCause::NotScheduled { message } if is_about_nodes(message) => (
             format!("the pod cannot be scheduled on this cluster: {message}"),
@@ -339,8 +392,11 @@ fn without_driver(workload: &Workload, driver: &str) -> Error {
 }
 
 fn limit(workload: &Workload, message: String, hint: &str) -> Error {
-    let Workload { kind, namespace, name, .. } = workload;
-    Error::harness(message).doing(format!("{kind} {namespace}/{name} does not start")).hint(hint)
+    Error::harness(message).doing(does_not_start(workload)).hint(hint)
+}
+
+fn does_not_start(Workload { kind, namespace, name, .. }: &Workload) -> String {
+    format!("{kind} {namespace}/{name} does not start")
 }
 
 /// Turns objects that the API server rejected as invalid into a check result of `scenario`.

@@ -73,6 +73,10 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
         let deployed = match current.take() {
             Some(deployed) => deployed,
             None => {
+                if let Err(cause) = startup::check_images(startup::SCENARIO, &shared.release, &shared.emitter) {
+                    not_up(&shared, &planned, cause);
+                    continue;
+                }
                 clusters += 1;
                 let id = format!("{}-{worker}-{clusters}", shared.options.run);
                 match deploy(&shared, id, &planned).await {
@@ -112,8 +116,7 @@ fn not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
         NotUp::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
             shared.give_up(GivenUp::Error(error));
-            let folder = setup_diagnostics(planned);
-            let diagnostics = shared.collector.path(&folder).is_dir().then(|| folder.display().to_string());
+            let diagnostics = collected(shared, planned);
             finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
         NotUp::Broken(checks) => {
@@ -137,12 +140,7 @@ pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bo
     let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO), Planned::name);
     // These failures cannot be accepted, because nothing else was tested.
     let seen = Observations { checks, ..Observations::default() };
-    finish_with(
-        shared,
-        (&name, own.unwrap_or(&planned)),
-        seen,
-        Some(setup_diagnostics(&planned).display().to_string()),
-    );
+    finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned));
     true
 }
 
@@ -158,12 +156,7 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: NotUp) {
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
-            finish_with(
-                shared,
-                (&planned.name(), planned),
-                seen,
-                Some(setup_diagnostics(planned).display().to_string()),
-            );
+            finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned));
         }
     }
 }
@@ -183,9 +176,18 @@ fn setup_diagnostics(planned: &Planned) -> PathBuf {
     Folder::diagnostics(&format!("setup-{}", planned.name()))
 }
 
+/// The folder with the diagnostics of a failed setup, if it got as far as a cluster.
+fn collected(shared: &Shared, planned: &Planned) -> Option<String> {
+    let folder = setup_diagnostics(planned);
+    shared.collector.path(&folder).is_dir().then(|| folder.display().to_string())
+}
+
 async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deployed, NotUp> {
     let options = &shared.options;
     let (release, next) = releases(shared, planned);
+    if next.is_some() {
+        startup::check_images(planned.scenario.info().name, release, &shared.emitter)?;
+    }
     let has_zones = planned.scenario.info().cluster == ClusterNeed::Zones;
     // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
@@ -210,7 +212,9 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         wanted.namespaces.extend(contract.prerequisites.namespaces.iter().map(|namespace| namespace.value.clone()));
         wanted.objects.extend_from_slice(&release.objects);
         wanted.beforehand.extend(prerequisites::beforehand(release.system.known_deployment()?, folder)?);
-        let is_new = |image: &&Image| !wanted.images.iter().any(|known| known.name.value == image.name.value);
+        let is_new = |image: &&Image| {
+            !wanted.images.iter().any(|known| (&known.name.value, &known.runs) == (&image.name.value, &image.runs))
+        };
         let images: Vec<Image> = contract.images.iter().filter(is_new).cloned().collect();
         wanted.images.extend(images);
     }
@@ -249,6 +253,11 @@ fn releases<'a>(shared: &'a Shared, planned: &Planned) -> (&'a Arc<Release>, Opt
 /// Deletes or retains a cluster. `found` describes what did not pass on it.
 async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
     let cluster = deployed.cluster.as_ref();
+    match cluster.late_images().await {
+        Ok(images) if images.is_empty() => {}
+        Ok(images) => shared.emitter.emit(Event::Images { images }),
+        Err(error) => shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() }),
+    }
     if shared.options.keep.keeps(found.is_none()) {
         let why = format!("kept by run {}: {}", shared.options.run, found.unwrap_or("--keep was given"));
         kept(shared, cluster, &why);

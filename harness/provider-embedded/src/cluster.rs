@@ -2,6 +2,7 @@
 
 use super::{ENDED_WITHIN, RESERVED_NODE, convert_error, silence};
 use async_trait::async_trait;
+use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::Diagnostics;
 use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
 use gauntlet_cluster::traffic::{Counters, Dialled, OutsideHost, TrafficFault};
@@ -9,6 +10,7 @@ use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::duration::micros;
 use gauntlet_core::finding::{Delay, DelayKind};
+use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::{Capability, Error};
 use gauntlet_embedded::admin::{Client, ContainerId};
 use gauntlet_embedded::network_faults::{Dial, DialResult};
@@ -200,6 +202,33 @@ impl Cluster for Running {
         // Delays only explain a failure, so it is still reported if they cannot be read.
         let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
         met.into_iter().map(delay).collect()
+    }
+
+    async fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
+        let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
+        // They only excuse a failure, so it is still reported if they cannot be read.
+        with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
+    }
+
+    async fn late_images(&self) -> Result<Supplies, Error> {
+        let mut supplies = Supplies::new();
+        for (name, image) in
+            with_timeout("cannot list the images that ran".to_owned(), self.admin().late_images()).await?
+        {
+            let supply = match image {
+                Some(image) => Supply::Real { digest: image.digest, source: image.origin.to_string() },
+                None => Supply::Packaged {
+                    version: programs::packaged_version(&name).await,
+                    because: Some("for a pod that is not in the manifests".to_owned()),
+                },
+            };
+            supplies.insert(name, supply);
+        }
+        Ok(supplies)
+    }
+
+    fn enforces_limits(&self) -> bool {
+        self.info.enforces_limits
     }
 
     async fn late_service_rules(&self) -> Vec<TimeWindow> {

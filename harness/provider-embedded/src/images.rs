@@ -1,32 +1,31 @@
-//! Image recipes for a system's images. The embedded cluster pulls no images.
+//! Recipes for the stand-ins of a system, and for Gauntlet's own pods.
 
 use super::nearest;
 use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener, without_tag};
-use gauntlet_core::Error;
 use gauntlet_core::contract::workload::{Image, ImageSource};
-use gauntlet_embedded::{ImageRecipe, RecipeFile};
+use gauntlet_embedded::{ImageSpec, RecipeFile};
 use std::path::Path;
 
 /// Recipes for the system's images and for Gauntlet's own tool images.
-pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Error> {
-    let runs = |name: &str, arguments: Vec<String>| ImageRecipe {
+pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
+    let runs = |name: &str, arguments: Vec<String>| ImageSpec {
         images: vec![format!("{name}:*")],
         entrypoint: std::iter::once(PROGRAM.to_owned()).chain(arguments).collect(),
         user: "65532:65532".to_owned(),
         files: vec![RecipeFile { host: program.to_owned(), container: PROGRAM.into() }],
-        ..ImageRecipe::default()
+        ..ImageSpec::default()
     };
     let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
     let mut recipes = vec![
         // In any registry, so that `--agent-image` can name it where an embedded cluster is used by its kubeconfig.
-        ImageRecipe {
+        ImageSpec {
             images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
             is_on_nodes: true,
             ..agent(without_tag(AGENT_IMAGE))
         },
         // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own folder, because
         // the host's folders are mounted read-only.
-        ImageRecipe {
+        ImageSpec {
             entrypoint: vec![],
             cmd: vec!["sh".to_owned()],
             env: [
@@ -52,16 +51,11 @@ pub fn recipes(images: &[Image], program: &Path) -> Result<Vec<ImageRecipe>, Err
             // The cluster has a recipe of its own.
             ImageSource::Program => {}
             ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
-            ImageSource::Image(real) => {
-                return Err(Error::input(format!(
-                    "the contract requires the image {real} for {}, which the embedded cluster cannot pull",
-                    image.name.value
-                ))
-                .hint("name a stand-in, or use a cluster that pulls images"));
-            }
+            // Its containers have the name of the other image.
+            ImageSource::Image(_) => {}
         }
     }
-    Ok(recipes)
+    recipes
 }
 
 #[cfg(test)]
@@ -79,7 +73,7 @@ mod tests {
 
     #[test]
     fn a_stand_in_runs_this_program() {
-        let recipes = recipes(&images("{standin: gateway}"), Path::new("/p")).unwrap();
+        let recipes = recipes(&images("{standin: gateway}"), Path::new("/p"));
         let gateway = recipes.iter().find(|r| r.images == ["cordum-api-gateway:*"]).unwrap();
         assert_eq!(gateway.entrypoint, ["/gauntlet", "standin", "gateway"]);
         assert_eq!(gateway.files, [RecipeFile { host: "/p".into(), container: "/gauntlet".into() }]);
@@ -87,16 +81,10 @@ mod tests {
 
     #[test]
     fn nats_box_has_what_charts_use_of_it() {
-        let recipes = recipes(&[], Path::new("/p")).unwrap();
+        let recipes = recipes(&[], Path::new("/p"));
         let nats_box = recipes.iter().find(|recipe| recipe.images == ["natsio/nats-box:*"]).unwrap();
         assert!(nats_box.env.iter().any(|(name, value)| name == "XDG_CONFIG_HOME" && !value.is_empty()));
         assert!(nats_box.scripts.iter().any(|(path, _)| path == Path::new("/entrypoint.sh")));
         assert_eq!(nats_box.files, [RecipeFile { host: "/p".into(), container: "/nats-box/nats".into() }]);
-    }
-
-    #[test]
-    fn an_image_that_must_be_pulled_is_invalid_input() {
-        let error = recipes(&images("{image: example.com/gateway:v1}"), Path::new("/p")).unwrap_err();
-        assert!(error.message.contains("example.com/gateway:v1"), "{error}");
     }
 }

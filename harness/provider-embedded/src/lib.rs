@@ -2,7 +2,7 @@
 //!
 //! - [`cluster`]: a running cluster and its node-level operations
 //! - [`ids`]: user and group ids that pods need
-//! - [`images`]: image recipes for a system's images
+//! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stand-ins
 //! - [`nearest`]: programs in place of others that speak the same protocol
 //! - [`silence`]: detects a hung cluster server
 //! - [`room`]: the capacity that nodes advertise
@@ -13,6 +13,7 @@ mod cluster;
 mod ids;
 mod images;
 mod nearest;
+mod pulls;
 mod room;
 mod silence;
 
@@ -25,21 +26,27 @@ use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::remark::Remark;
+use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Contract, Error, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
+use pulls::Pulled;
 use room::Amounts;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Mutex;
 
+pub use gauntlet_embedded::AllowedHost;
+pub use gauntlet_embedded::images::{Mirror, Policy, Settings};
 /// API validation without a cluster: which kinds are namespaced, and the errors for objects that the API server would
 /// reject.
 pub use gauntlet_embedded::refusals;
 /// Programs that launch such clusters call it first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
+pub use pulls::Wanted;
 
 /// Timeout for a new cluster's API to respond. It takes about a second, or longer on a loaded machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -90,7 +97,7 @@ const NAMESPACE_GRACE_SECONDS: u32 = 5;
 const RESERVED_NODE: &str = "control-plane";
 
 /// Clusters of the embedded Kubernetes.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Embedded {
     pub state_dir: PathBuf,
     /// Whether pods may access this machine's files and devices.
@@ -99,11 +106,20 @@ pub struct Embedded {
     pub ideal: bool,
     /// How many seconds DNS caches an answer, in place of the time that the seed decides.
     pub dns_ttl: Option<u32>,
+    /// Hosts outside of the cluster that pods may reach.
+    pub allowed_hosts: Vec<AllowedHost>,
+    /// Until [`Embedded::pull`] has set it, clusters run only stand-ins and packaged programs.
+    pub pulled: Pulls,
 }
+
+/// The images of a provider and its clones.
+#[derive(Clone, Default)]
+pub struct Pulls(Arc<OnceLock<Pulled>>);
 
 impl Default for Embedded {
     fn default() -> Self {
-        Self { state_dir: gauntlet_embedded::default_state_dir(), host_access: false, ideal: false, dns_ttl: None }
+        let (host_access, ideal, dns_ttl, allowed_hosts, pulled) = Default::default();
+        Self { state_dir: gauntlet_embedded::default_state_dir(), host_access, ideal, dns_ttl, allowed_hosts, pulled }
     }
 }
 
@@ -134,7 +150,19 @@ impl Provider for Embedded {
     }
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {
-        Ok(programs::versions(system).await)
+        let mut versions = programs::versions(system).await;
+        // Which of the others run is then part of the supplies.
+        if self.pulled.0.get().is_some_and(|pulled| !pulled.real().is_empty()) {
+            versions.retain(|name, _| programs::CLUSTER.iter().any(|program| program.name == name));
+        }
+        Ok(versions)
+    }
+
+    async fn supplies(&self) -> Supplies {
+        match self.pulled.0.get() {
+            Some(pulled) => pulled.supplies().await,
+            None => Supplies::new(),
+        }
     }
 
     async fn check(&self) -> Result<(), Error> {
@@ -166,7 +194,11 @@ impl Provider for Embedded {
         config.dns_cache_seconds = dns_cache_seconds;
         config.zones = true;
         config.metrics = true;
-        config.images = images::recipes(&wanted.images, &program)?;
+        config.images = images::recipes(&wanted.images, &program);
+        if let Some(pulled) = self.pulled.0.get() {
+            (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
+        }
+        config.allowed_hosts.clone_from(&self.allowed_hosts);
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
         ids::give(&mut config, &wanted.objects)?;
         let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(convert_error)?;
@@ -260,6 +292,24 @@ pub struct Listed {
 }
 
 impl Embedded {
+    /// Gets images into the cache, and lets all later clusters pull further ones with the same settings. Returns the names
+    /// of those that run as themselves. Only the first call counts.
+    ///
+    /// # Errors
+    /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
+    pub async fn pull(&self, wanted: Wanted, settings: Settings) -> Result<Vec<String>, Error> {
+        let pulled = Pulled::of(wanted, settings, &self.state_dir, self.host_access).await?;
+        Ok(self.pulled.0.get_or_init(|| pulled).real())
+    }
+
+    /// Removes the cached images that are not in use. Returns the bytes that were removed and that remain.
+    ///
+    /// # Errors
+    /// A layer cannot be removed.
+    pub fn clean_images(&self) -> Result<(u64, u64), Error> {
+        gauntlet_embedded::images::clean(&self.state_dir).map_err(convert_error)
+    }
+
     /// All clusters on this machine.
     ///
     /// # Errors

@@ -2,24 +2,24 @@
 //! program that it replaces, so manifests need no change.
 
 use gauntlet_core::contract::workload::NearestProgram;
-use gauntlet_embedded::ImageRecipe;
+use gauntlet_embedded::ImageSpec;
 
 /// The containers' `PATH`, which finds this machine's programs.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// The recipe for all tags of `image`.
-pub fn recipe(program: NearestProgram, image: &str) -> ImageRecipe {
+pub fn recipe(program: NearestProgram, image: &str) -> ImageSpec {
     let (script, working_dir, requires) = match program {
         NearestProgram::RedisForDragonfly => (include_str!("nearest/dragonfly.sh"), "/data", "redis-server"),
         NearestProgram::SeaweedfsForMinio => (include_str!("nearest/minio.sh"), "/", "weed"),
     };
-    ImageRecipe {
+    ImageSpec {
         images: vec![format!("{image}:*")],
         entrypoint: ["sh", "-c", script, "docker-entrypoint.sh"].map(str::to_owned).to_vec(),
         env: vec![("PATH".to_owned(), PATH.to_owned())],
         working_dir: working_dir.into(),
         requires: vec![requires.to_owned()],
-        ..ImageRecipe::default()
+        ..ImageSpec::default()
     }
 }
 

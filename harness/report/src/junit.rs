@@ -141,8 +141,8 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
     properties
         .extend(header.stand_ins.iter().map(|(image, runs)| Property::new(format!("stand-in.{image}"), runs.as_str())));
-    let others = run.other_releases.iter();
-    properties.extend(others.map(|(image, ran)| Property::new(format!("other release.{image}"), ran.as_str())));
+    let supplies = run.supplies.iter();
+    properties.extend(supplies.map(|(image, it)| Property::new(format!("image.{image}"), text::supply::supply(it))));
     if let Some((digest, differs)) = &run.deployed {
         properties.push(Property::new("digest.system", digest.system.as_str()));
         properties.push(Property::new("digest.overlay", digest.overlay.as_str()));

@@ -84,7 +84,7 @@ pub fn render(run: &RunModel) -> String {
     }
     text.push_str(&times(run));
     text.push_str(&promises(run));
-    for caveat in run.caveats() {
+    for caveat in run.caveats().into_iter().chain(run.images().map(|(image, supply)| format!("{image}: {supply}"))) {
         let _ = writeln!(text, "\n{}", escaped(&caveat));
     }
     if let Some(header) = header {

@@ -10,6 +10,7 @@ use gauntlet_core::contract::accepted::Accepted;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
 use gauntlet_core::remark::Remark;
+use gauntlet_core::supply::{Supplies, Supply};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +23,8 @@ pub struct RunModel {
     pub last_ms: u64,
     /// The deployment's digest, and its differences from the expected digest.
     pub deployed: Option<(Digest, Vec<String>)>,
-    /// Images for which a different version of the program ran, with that version.
-    pub other_releases: BTreeMap<String, String>,
+    /// What was supplied for the images without a stand-in.
+    pub supplies: Supplies,
     pub kubernetes: Option<String>,
     pub nodes: Vec<String>,
     /// Features detected on, or missing from, an existing cluster.
@@ -92,7 +93,7 @@ impl RunModel {
                 self.started_ms = at;
             }
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
-            Event::OtherReleases { images } => self.other_releases.clone_from(images),
+            Event::Images { images } => self.supplies.extend(images.clone()),
             // Several scenarios may emit the same remark.
             Event::Remark { remark } if self.remarks.contains(remark) => {}
             Event::Remark { remark } => self.remarks.push(remark.clone()),
@@ -243,6 +244,14 @@ impl RunModel {
         caveats
     }
 
+    /// Each image without a stand-in, with its digest and source or what became of it.
+    pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
+        // The caveats name the packaged programs that a contract has asked for.
+        let listed =
+            self.supplies.iter().filter(|(_, supply)| !matches!(supply, Supply::Packaged { because: None, .. }));
+        listed.map(|(name, supply)| (name.as_str(), text::supply::supply(supply)))
+    }
+
     /// Whether a cluster was started. Otherwise nothing ran, and no stand-in either.
     pub fn has_cluster(&self) -> bool {
         self.kubernetes.is_some()
@@ -253,20 +262,22 @@ impl RunModel {
         let mut caveats = Vec::new();
         if header.is_of_manifests_only() {
             let images: Vec<String> = header.stand_ins.keys().cloned().collect();
-            caveats.push(format!(
-                "stand-ins ran for these images; --cluster kind runs the real ones: {}",
-                images.join(", ")
-            ));
+            caveats.push(format!("stand-ins ran for these images: {}", images.join(", ")));
         } else if !header.stand_ins.is_empty() {
             let list: Vec<String> = header.stand_ins.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
-            // Stand-ins that a contract names run on every cluster.
-            let way = if header.of_contract().next().is_none() { "; --cluster kind runs them" } else { "" };
-            caveats.push(format!("the real programs of these images were not run{way}: {}", list.join("; ")));
+            caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
-        if !self.other_releases.is_empty() {
-            let list: Vec<String> =
-                self.other_releases.iter().map(|(image, ran)| format!("{ran} for {image}")).collect();
-            caveats.push(format!("a different version of the program ran for these images: {}", list.join("; ")));
+        let packaged = self.supplies.iter().filter(|(_, supply)| matches!(supply, Supply::Packaged { .. }));
+        let version = |(image, supply): (&String, &Supply)| match supply {
+            Supply::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
+            _ => image.clone(),
+        };
+        let packaged: Vec<String> = packaged.map(version).collect();
+        if !packaged.is_empty() {
+            caveats.push(format!(
+                "packaged programs of this machine ran in place of these images: {}",
+                packaged.join("; ")
+            ));
         }
         caveats
     }

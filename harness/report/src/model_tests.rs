@@ -53,7 +53,7 @@ pub(crate) fn observations(outcome: Outcome) -> Observations {
 
 /// A digest event in which the overlay differs from the expected one.
 pub(crate) fn digested() -> Event {
-    let digest = Digest { system: "5".repeat(64), overlay: "0123456789abcdef".repeat(4) };
+    let digest = Digest { system: "5".repeat(64), overlay: "0123456789abcdef".repeat(4), images: None };
     let expected: Expected = "system=55555555,overlay=99999999".parse().unwrap();
     Event::DeploymentDigest { differs: expected.differences(&digest), digest }
 }
@@ -169,18 +169,18 @@ fn a_run_of_stand_ins_alone_has_passed_for_its_manifests_only() {
     {
         assert!(report.contains("manifests only"), "{report}");
         assert!(report.contains("1 Certificate"), "{report}");
-        let images = "--cluster kind runs the real ones: nginx, shop/web";
+        let images = "ran for these images: nginx, shop/web";
         assert!(report.contains(images), "{report}");
     }
 }
 
 #[test]
-fn kind_is_suggested_only_without_a_contract() {
+fn stand_ins_are_reported_only_if_a_cluster_was_started() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stand_ins: BTreeMap<String, String> =
         [("shop/web".to_owned(), "a stand-in that does nothing".to_owned())].into();
     for (promises, expected) in [
-        (vec![], "the real programs of these images were not run; --cluster kind runs them: shop/web: a stand-in"),
+        (vec![], "the real programs of these images were not run: shop/web: a stand-in"),
         (header.promises.clone(), "the real programs of these images were not run: shop/web: a stand-in"),
     ] {
         let header = RunHeader { stand_ins: stand_ins.clone(), has_real_programs: true, promises, ..header.clone() };
@@ -265,20 +265,23 @@ fn a_mutant_is_named_in_every_report() {
 }
 
 #[test]
-fn programs_of_another_release_are_in_every_report() {
+fn images_and_packaged_programs_are_in_every_report() {
     const SAYS: &str = "7.0.15 for redis:7.2";
+    const REAL: &str = "sha256:0123 from the local docker";
     let held = observations(Outcome::Held);
-    let images = [("redis:7.2".to_owned(), "7.0.15".to_owned())].into();
-    let events = [header(&["a"]), cluster_ready(), Event::OtherReleases { images }, finished("a", held.judge(), held)];
+    let packaged = Supply::Packaged { version: Some("7.0.15".to_owned()), because: None };
+    let real = Supply::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
+    let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
+    let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
     let records = events.map(|event| Record::new(0, event));
     let (run, folder) = (RunModel::of(&records), std::path::Path::new("r"));
     for report in
         [crate::table::render(&run, folder, false), crate::markdown::render(&run), crate::page::render(&run).unwrap()]
     {
-        assert!(report.contains(SAYS), "{report}");
+        assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
     }
     let junit = crate::junit::render(&run, folder).unwrap();
-    assert!(junit.contains(r#"name="other release.redis:7.2" value="7.0.15""#), "{junit}");
+    assert!(junit.contains("version 7.0.15") && junit.contains(REAL), "{junit}");
 }
 
 #[test]

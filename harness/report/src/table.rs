@@ -70,6 +70,9 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     for line in run.caveats().iter().flat_map(|caveat| wrapped_to(caveat, 0, OF_ONE_CAVEAT)) {
         let _ = writeln!(text, "{line}");
     }
+    for line in run.images().flat_map(|(image, supply)| wrapped_to(&format!("{image}: {supply}"), 0, OF_ONE_CAVEAT)) {
+        let _ = writeln!(text, "{line}");
+    }
     for differs in run.unexpected() {
         let _ = writeln!(text, "{}", fitting(&format!("note: {differs}"), 0));
     }
@@ -85,6 +88,7 @@ pub fn render(run: &RunModel, folder: &Path, colour: bool) -> String {
     }
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed {}, ", header.seed));
     let _ = writeln!(text, "{seed}report: {}", folder.display());
+    let _ = writeln!(text, "JUnit: {}", folder.join("junit.xml").display());
     rows + &printable(&text)
 }
 
@@ -287,6 +291,7 @@ mod tests {
             "  skipped (nothing to test): d.skipped",
             "1 passed, 1 failed, 1 inconclusive, 1 skipped",
             "seed 42, report: reports/r",
+            "JUnit: reports/r/junit.xml",
         ] {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");
         }

@@ -1,6 +1,6 @@
 //! Arguments that select a cluster provider, and those of `gauntlet cluster`.
 
-use super::SystemArgs;
+use super::{ImageArgs, SystemArgs};
 use clap::{Args, Subcommand};
 use gauntlet_core::duration::HumanDuration;
 use std::path::PathBuf;
@@ -51,10 +51,6 @@ pub struct KindArgs {
     #[arg(long, hide_short_help = true, help_heading = KIND, conflicts_with = "kubernetes", value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "IMAGE")]
     pub node_image: Option<String>,
 
-    /// Load images from an archive that `docker save` wrote (can be repeated)
-    #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "FILE")]
-    pub image_archive: Vec<PathBuf>,
-
     /// Base image for the agent's image (default: that of this machine's distribution)
     #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "IMAGE")]
     pub agent_base: Option<String>,
@@ -72,8 +68,7 @@ fn span(text: &str) -> Result<HumanDuration, String> {
 pub enum ClusterCommand {
     /// Start a cluster that outlives this command
     ///
-    /// It is an embedded cluster, which pulls no images: installed programs or stand-ins run in their place, and
-    /// `gauntlet run --cluster kind` runs the real ones.
+    /// It is an embedded cluster. Its nodes get images as those of a run do.
     Up {
         /// Name of the cluster
         #[arg(default_value = "gauntlet")]
@@ -86,9 +81,14 @@ pub enum ClusterCommand {
         port: u16,
         #[command(flatten)]
         system: SystemArgs,
+        #[command(flatten)]
+        images: Box<ImageArgs>,
         /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes
         #[arg(long)]
         allow_host_access: bool,
+        /// Simulate no delays of real clusters
+        #[arg(long)]
+        ideal: bool,
         /// Do not install missing programs; print the command that would
         #[arg(long)]
         no_install: bool,

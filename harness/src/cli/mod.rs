@@ -2,13 +2,16 @@
 //!
 //! - [`run`]: arguments of `gauntlet run`
 //! - [`clusters`]: provider selection and `gauntlet cluster`
+//! - [`images`]: sources of images
 //! - [`runs`]: arguments of commands that read finished runs
 
 mod clusters;
+mod images;
 mod run;
 mod runs;
 
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
+pub use images::ImageArgs;
 pub use run::{DiagnosticsFor, KeepClusters, RunArgs};
 pub use runs::{BaselineCommand, CheckArgs, DiffArgs, Level, ReportArgs};
 
@@ -107,7 +110,7 @@ pub enum Command {
     /// Build the image of Gauntlet's agent with Docker, for runs on an existing cluster
     AgentImage(AgentImageArgs),
     /// Remove clusters, objects and faults left behind by runs that were killed
-    Clean(ClusterArgs),
+    Clean(CleanArgs),
     /// Check this machine for missing programs and settings
     Doctor(SystemArgs),
     /// Show the results of a run and regenerate its reports
@@ -238,6 +241,16 @@ pub struct AgentImageArgs {
     /// Image from which its libraries are taken (default: that of this machine's distribution)
     #[arg(long, value_name = "IMAGE")]
     pub agent_base: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct CleanArgs {
+    #[command(flatten)]
+    pub cluster: ClusterArgs,
+
+    /// Also empty the cache of images, apart from those that a cluster uses
+    #[arg(long)]
+    pub images: bool,
 }
 
 #[derive(Debug, Args)]

@@ -1,7 +1,8 @@
 //! Arguments of `gauntlet run`.
 
 use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
-use super::{ClusterArgs, KindArgs, Level, RenderArgs};
+use super::images::{IMAGES, replacement};
+use super::{ClusterArgs, ImageArgs, KindArgs, Level, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::digest::Expected;
 use gauntlet_engine::diagnostics::DEFAULT_MIB;
@@ -105,6 +106,17 @@ pub struct RunArgs {
     /// and change no verdict
     #[arg(long, value_name = "DIGESTS", hide_short_help = true, help_heading = SYSTEM)]
     pub expect_digest: Option<Expected>,
+
+    /// Run IMAGE wherever the manifests have the image NAME, with any tag (can be repeated)
+    #[arg(long, value_parser = replacement, value_name = "NAME=IMAGE", hide_short_help = true, help_heading = IMAGES)]
+    pub image: Vec<(String, String)>,
+
+    /// Run a listener for each image that cannot be had, which tests only its manifests
+    #[arg(long, hide_short_help = true, help_heading = IMAGES)]
+    pub stand_ins: bool,
+
+    #[command(flatten)]
+    pub images: ImageArgs,
 
     #[command(flatten)]
     pub cluster: ClusterArgs,
@@ -210,4 +222,4 @@ pub enum DiagnosticsFor {
 const RUN_EXAMPLES: &str = "Examples:
   gauntlet run deploy/overlays/production    manifests, without a contract
   gauntlet run SYSTEM --only drain --keep    one scenario; its cluster stays
-  gauntlet run ./gauntlet --cluster kind     your own system, with real images";
+  gauntlet run ./gauntlet --cluster kind     your own system, on real nodes";

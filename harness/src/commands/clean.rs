@@ -2,15 +2,23 @@
 //! cluster.
 
 use super::providers::{self, Details};
-use crate::cli::ClusterArgs;
+use crate::cli::CleanArgs;
 use crate::console::{self, say};
 use gauntlet_core::{Error, ExitCode};
+use gauntlet_provider_embedded::Embedded;
 
 /// # Errors
 /// The cluster cannot be reached, or the user did not confirm. Cleanup failures are printed and set the exit code.
-pub async fn clean(arguments: &ClusterArgs) -> Result<ExitCode, Error> {
+pub async fn clean(CleanArgs { cluster: arguments, images }: &CleanArgs) -> Result<ExitCode, Error> {
     let details = Details { node_faults: arguments.context.is_some(), ..Details::default() };
-    let cleaned = providers::choose(arguments, &details)?.clean(arguments.yes).await?;
+    let mut cleaned = providers::choose(arguments, &details)?.clean(arguments.yes).await?;
+    if *images {
+        let (removed, left) = Embedded::default().clean_images()?;
+        cleaned.done.extend((removed > 0).then(|| format!("removed {} MiB of images", removed.div_ceil(1 << 20))));
+        cleaned
+            .remarks
+            .extend((left > 0).then(|| format!("{} MiB of images are in use, and stay", left.div_ceil(1 << 20))));
+    }
     cleaned.done.iter().for_each(say);
     cleaned.elsewhere.iter().for_each(|run| say(format!("{run}: clean up there with --cluster")));
     cleaned.errors.iter().for_each(console::report);

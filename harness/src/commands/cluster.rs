@@ -6,11 +6,12 @@ use crate::console::say;
 use crate::interrupt;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::host::{self, programs::Tool};
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::retained;
-use gauntlet_provider_embedded::Embedded;
+use gauntlet_provider_embedded::{Embedded, Wanted};
 use gauntlet_systems as systems;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -20,12 +21,21 @@ use std::path::Path;
 pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
     let provider = Embedded::default();
     match command {
-        ClusterCommand::Up { name, nodes, port, system, allow_host_access, no_install } => {
-            let provider = Embedded { host_access: allow_host_access, ..provider };
-            let contract = systems::load(&system.system)?.contract;
-            host::ensure(&contract, &[], &Tool::ALL, no_install).await?;
-            host::ensure_busybox(no_install).await;
+        ClusterCommand::Up { name, nodes, port, system, images, allow_host_access, ideal, no_install } => {
+            let provider = Embedded {
+                host_access: allow_host_access,
+                allowed_hosts: images.allow_host.clone(),
+                ideal,
+                ..provider
+            };
+            let (contract, settings) = (systems::load(&system.system)?.contract, images.settings(false)?);
+            host::ensure_cluster(no_install).await?;
+            match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {
+                Ok(()) => host::ensure_busybox(no_install).await,
+                Err(error) => notice(format!("{error}: only real images can run in their place")),
+            }
             provider.check().await?;
+            provider.pull(Wanted::default(), settings).await?;
             let wanted =
                 ClusterSpec { images: contract.images, detached: true, port, ..ClusterSpec::bare(name, nodes) };
             up(&provider, wanted).await

@@ -38,7 +38,15 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--node-image", &kind.node_image);
     words.options("--ready-within", kind.ready_within);
     words.options("--mutant", &arguments.mutant);
-    words.options("--image-archive", kind.image_archive.iter().map(|file| file.display()));
+    let images = &arguments.images;
+    words.options("--image", arguments.image.iter().map(|(name, image)| format!("{name}={image}")));
+    words.options("--image-archive", images.image_archive.iter().map(|file| file.display()));
+    words.options("--pull", images.pull);
+    words.options("--registry-mirror", &images.registry_mirror);
+    words.options("--registry-ca", images.registry_ca.iter().map(|file| file.display()));
+    words.options("--insecure-registry", &images.insecure_registry);
+    words.options("--allow-host", &images.allow_host);
+    words.flag("--stand-ins", arguments.stand_ins);
     words.flag("--allow-node-faults", arguments.allow_node_faults);
     words.flag("--allow-host-access", arguments.allow_host_access);
     words.flag("--ideal", arguments.ideal);
@@ -164,6 +172,8 @@ mod tests {
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
             "gauntlet run ./live --load-restrictor LoadRestrictionsNone",
             "gauntlet run install.yaml -n argocd",
+            "gauntlet run shop --image a=b:1 --pull always --stand-ins --allow-host a.example:1=b:2 --registry-ca a.pem",
+            "gauntlet run shop --registry-mirror a.example=b:1/c --insecure-registry b:1",
             "gauntlet run --until-fail --keep --diagnostics all --diagnostics-limit 7 --allow-host-access",
             "gauntlet run --system './my system' --overlay \"it's\" --cluster kubeconfig --context 'a b' --kubeconfig '/k $x'",
             "gauntlet run --cluster kind --image-archive a.tar --image-archive 'b c.tar' --kubernetes 1.35",

@@ -58,6 +58,8 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         ideal: arguments.ideal,
         dns_ttl: arguments.dns_ttl,
         nodes: arguments.nodes,
+        images: Some(&arguments.images),
+        stand_ins: arguments.stand_ins,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
     let baseline = arguments.baseline.as_ref();
@@ -70,6 +72,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     if planned.iter().any(|it| it.scenario.migrates()) && !arguments.smoke && provider.name() != "kubeconfig" {
         system = deployment::with_migration(system, arguments.no_install).await?;
     }
+    system = deployment::images::replaced(system, &arguments.image).await?;
     let parallel = provider.parallelism(&system.contract, arguments.parallel.map(usize::from))?;
     let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
     deployment::check_disabled(&system.contract, &arguments.disable)?;
@@ -83,6 +86,9 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         versions = prepare => versions?,
         () = interrupted.cancelled() => return Ok(ExitCode::Interrupted),
     };
+    if arguments.stand_ins {
+        system = deployment::images::with_stand_ins(system, &provider.supplies().await).await;
+    }
     let entropy = uuid::Uuid::new_v4().as_u64_pair();
     let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     // Sixteen random bits distinguish runs that start in the same second.

@@ -1,9 +1,11 @@
 //! Resolves what a run deploys: a bundled system, a folder with a contract, or manifests without one.
 //!
+//! - [`images`]: images and stand-ins that the command line chooses
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
 
+pub mod images;
 pub mod manifests;
 pub mod namespace;
 mod previous;
@@ -27,7 +29,7 @@ use scenarios::registry;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters run real images.
+/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters have nodes of their own, which pull images.
 ///
 /// # Errors
 /// The deployment does not exist or cannot be read.
@@ -65,9 +67,7 @@ async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images
     let is_overlay = has_contract && system.contract.overlays.contains_key(from);
     let previous = match (is_overlay, Path::new(from).exists()) {
         (true, _) => system.at_overlay(from),
-        (false, true) if has_contract => {
-            previous::by_contract(from, system, arguments.no_install, pulls_images).await?
-        }
+        (false, true) if has_contract => previous::by_contract(from, system, arguments.no_install).await?,
         (false, true) => without_contract(from, arguments, pulls_images).await?,
         (false, false) => {
             let overlays = system.contract.overlays.keys().map(String::as_str);

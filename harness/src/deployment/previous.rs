@@ -5,9 +5,7 @@ use super::{ensure_renderer, manifests, overlay};
 use gauntlet_cluster::chart::is_chart;
 use gauntlet_cluster::render;
 use gauntlet_cluster::startup::{Workload, workloads};
-use gauntlet_core::contract::workload::Image;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::proposal::{Source, default_contract};
 use gauntlet_core::{Contract, Error};
 use gauntlet_engine::setup::System;
 use serde_json::Value;
@@ -18,7 +16,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// The manifests cannot be read, or are empty.
-pub async fn by_contract(from: &str, system: &System, no_install: bool, pulls_images: bool) -> Result<System, Error> {
+pub async fn by_contract(from: &str, system: &System, no_install: bool) -> Result<System, Error> {
     let (path, overlay) = (Path::new(from), overlay(&system.contract, Some(&system.overlay))?.overlay);
     ensure_renderer(path, no_install).await?;
     let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
@@ -28,27 +26,21 @@ pub async fn by_contract(from: &str, system: &System, no_install: bool, pulls_im
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{from} has no Kubernetes objects")));
     }
-    let source = Source { name: &read.system_name(), overlay: &read.overlay, path: from, definitions: "", restrictor };
-    let derived = default_contract(source, &read.manifests, !pulls_images)
-        .map_err(|problems| Error::input(format!("the manifests of {from} cannot be used:\n{problems}")))?;
     let old: Vec<Value> = read.manifests.into_iter().map(|manifest| manifest.object).collect();
-    let contract = contract_before(&system.contract, &old, &system.render().await?.objects, derived.contract.images);
+    let contract = contract_before(&system.contract, &old, &system.render().await?.objects);
     let mut previous = system.at_overlay(&system.overlay).with_objects(old, read.by);
     previous.contract = Arc::new(contract);
     Ok(previous)
 }
 
-/// The contract without the workloads that only the `new` manifests have. Of `stand_ins` it gets those for images that it
-/// does not name.
-fn contract_before(contract: &Contract, old: &[Value], new: &[Value], stand_ins: Vec<Image>) -> Contract {
+/// The contract without the workloads that only the `new` manifests have.
+fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contract {
     let (old, new, mut before) = (workloads(old), workloads(new), contract.clone());
     before.workloads.retain(|it| {
         let place = (it.kind.as_str(), it.namespace.as_str(), it.name.as_str());
         let is_it = |found: &Workload| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
         old.iter().any(is_it) || !new.iter().any(is_it)
     });
-    let is_other = |image: &Image| contract.images.iter().all(|named| named.name.value != image.name.value);
-    before.images.extend(stand_ins.into_iter().filter(is_other));
     before
 }
 
@@ -56,7 +48,6 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value], stand_ins:
 mod tests {
     use super::*;
     use gauntlet_core::contract::workload::ImageSource;
-    use gauntlet_core::yaml;
     use serde_json::json;
 
     const SHOP: &str = "
@@ -77,12 +68,11 @@ workloads:
     fn the_previous_release_has_the_stand_ins_of_the_contract_and_no_workload_that_is_new() {
         let deployment = |name| json!({"kind": "Deployment", "metadata": {"namespace": "shop", "name": name}});
         let (old, new) = ([deployment("web"), deployment("legacy")], [deployment("web"), deployment("search")]);
-        let derived = "[{name: shop/web, runs: {listener: [1]}}, {name: shop/legacy, runs: {listener: [2]}}]";
         let contract = Contract::parse("system.yaml", SHOP).unwrap();
-        let before = contract_before(&contract, &old, &new, yaml::parse("derived", derived).unwrap());
+        let before = contract_before(&contract, &old, &new);
         let names: Vec<&str> = before.workloads.iter().map(|workload| workload.name.as_str()).collect();
         assert_eq!(names, ["web", "made-by-an-operator"]);
         let runs: Vec<ImageSource> = before.images.into_iter().map(|image| image.runs).collect();
-        assert_eq!(runs, [ImageSource::Listener(vec![80]), ImageSource::Listener(vec![2])]);
+        assert_eq!(runs, [ImageSource::Listener(vec![80])]);
     }
 }

@@ -100,6 +100,23 @@ pub fn a_promise_about_what_is_not_deployed_is_broken() {
     assert_eq!(code, 1);
 }
 
+pub fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
+    live_test::require_root();
+    let place = Place::new();
+    let contract =
+        "{name: shop, title: A shop, document: none, overlays: {production: {path: shop.yaml, default: true}},
+      prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
+      workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}],
+      promises: [{id: all, says: It has all, reference: README,
+        expectations: [kubernetes.completes-migrations, kubernetes.autoscales, kubernetes.ingresses-lead-in]}]}";
+    let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
+    std::fs::write(place.path("shop.yaml"), web).unwrap();
+    std::fs::write(place.path("system.yaml"), contract).unwrap();
+    let only = "release.migration,autoscaler.load,ingress.routes";
+    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", only]);
+    assert!(ended.stdout.contains("3 failed"), "{}{}", ended.stdout, ended.stderr);
+}
+
 pub fn a_port_that_policies_close_is_not_reported_to_answer() {
     live_test::require_root();
     let (_, found) = results("deployment.ready");

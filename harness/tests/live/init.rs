@@ -151,7 +151,7 @@ pub fn accept_requires_an_existing_proposal() {
 }
 
 fn matrix(place: &Place) -> Ended {
-    place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--only", "network.matrix"])
+    place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--stand-ins", "--only", "network.matrix"])
 }
 
 pub fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
@@ -172,7 +172,7 @@ pub fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
         "no person has confirmed any of the promises that were checked",
         "unconfirmed, looks broken: ",
         "1 of 1 promises are unconfirmed and affect no verdict: network",
-        "stand-ins ran for these images; --cluster kind runs the real ones: shop/front",
+        "stand-ins ran for these images: shop/front",
     ] {
         assert!(unconfirmed.stdout.contains(expected), "{expected} is not in\n{}", unconfirmed.stdout);
     }

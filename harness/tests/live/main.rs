@@ -10,6 +10,7 @@ mod support;
 mod claims;
 mod diagnostics_secrets;
 mod existing_cluster;
+mod images;
 mod init;
 mod manifests;
 mod ordinary_user;
@@ -23,7 +24,14 @@ live_test::main_of_waiting_tests![
     init::a_broken_unconfirmed_promise_fails_only_once_confirmed,
     existing_cluster::a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up,
     procedures::commands_are_shown_first_and_keep_to_the_namespaces_of_the_run,
+    images::verdicts::an_image_that_crashes_fails_with_its_log,
+    images::verdicts::an_image_that_exceeds_its_memory_limit_fails_with_that_cause,
+    images::verdicts::an_image_that_cannot_be_had_is_inconclusive,
+    images::verdicts::a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it,
+    images::containers::a_container_is_what_its_image_says,
+    images::containers::an_ordinary_user_runs_an_image,
     claims::a_promise_about_what_is_not_deployed_is_broken,
+    claims::a_promised_expectation_about_what_is_not_deployed_is_broken,
     claims::a_port_that_policies_close_is_not_reported_to_answer,
     claims::no_stand_in_is_reported_to_have_run_without_a_cluster,
     existing_cluster::without_an_image_for_the_agent_nothing_is_created,
@@ -56,6 +64,16 @@ live_test::main_of_waiting_tests![
     existing_cluster::other_users_do_not_list_running_clusters_as_dead,
     existing_cluster::kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals,
     diagnostics_secrets::another_scanner_finds_no_secret_in_the_run_folder,
+    images::registries::an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror,
+    images::registries::a_tag_that_does_not_exist_fails_with_the_words_of_the_registry,
+    images::registries::a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report,
+    images::registries::a_token_is_fetched_from_the_service_that_the_registry_names,
+    images::registries::a_private_authority_and_plain_http_are_used_only_where_they_are_allowed,
+    images::registries::a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progress,
+    images::cache::two_runs_pull_at_once_and_a_third_needs_no_registry,
+    images::cache::the_cache_keeps_its_limit_and_can_be_emptied,
+    images::hostile::a_hostile_layer_is_invalid_input_and_touches_nothing,
+    images::hostile::a_layer_with_other_content_than_its_digest_is_refused,
     init::unreadable_manifests_are_invalid_input_and_nothing_is_written,
     init::a_kustomization_that_does_not_render_is_invalid_input,
     init::an_existing_contract_is_replaced_only_with_force,

@@ -34,7 +34,7 @@ spec:
 
 fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
     std::fs::write(place.path("shop.yaml"), manifests).expect("the manifests can be written");
-    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--only", only])
+    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stand-ins", "--only", only])
 }
 
 fn assert_says(ended: &Ended, code: i32, says: &[&str]) {
@@ -124,11 +124,7 @@ pub fn manifests_are_taken_from_standard_input() {
     let mut input = child.stdin.take().expect("standard input is piped");
     input.write_all(shop("settings").as_bytes()).expect("the program reads");
     drop(input);
-    assert_says(
-        &support::ended(child.wait_with_output().expect("the program ends")),
-        0,
-        &["1 passed (manifests only)"],
-    );
+    assert_says(&support::ended(child.wait_with_output().expect("the program ends")), 0, &["1 passed"]);
 }
 
 pub fn a_chart_is_rendered_with_the_values_that_are_given() {
@@ -140,7 +136,7 @@ pub fn a_chart_is_rendered_with_the_values_that_are_given() {
     write("chart/templates/all.yaml", &shop("{{ .Values.settings }}"));
     write("chart/values.yaml", "settings: elsewhere\n");
     write("live.yaml", "settings: settings\n");
-    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--smoke"]);
+    let ended = place.gauntlet(&["run", "chart", "--values", "live.yaml", "--nodes", "1", "--stand-ins", "--smoke"]);
     assert_says(&ended, 0, &["2 passed (manifests only)"]);
     let ended = place.gauntlet(&["lint", "chart"]);
     assert_says(&ended, 1, &["chart/templates/all.yaml", "its pods need ConfigMap elsewhere, which is missing"]);
@@ -185,7 +181,7 @@ pub fn an_upgrade_is_judged_against_the_previous_release() {
     std::fs::write(place.path("old.yaml"), format!("{old}{}", job("one"))).expect("it can be written");
     let upgrade = |new: &str, code: i32, says: &[&str]| {
         std::fs::write(place.path("new.yaml"), new).expect("it can be written");
-        let only = ["--from", "old.yaml", "--nodes", "2", "--only", "release.upgrade"];
+        let only = ["--from", "old.yaml", "--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
         assert_says(&place.gauntlet(&[&["run", "new.yaml"], &only[..]].concat()), code, says);
     };
     upgrade(&old.replace("web:1", "web:2"), 0, &["1 passed (manifests only)"]);
@@ -215,7 +211,7 @@ pub fn an_upgrade_recreates_chart_hooks() {
         write("Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
         write("templates/all.yaml", &format!("{}{hook}", shop("settings").replace("web:1", tag)));
     }
-    let only = ["--nodes", "2", "--only", "release.upgrade"];
+    let only = ["--nodes", "2", "--stand-ins", "--only", "release.upgrade"];
     let ended = place.gauntlet(&[&["run", "new", "--from", "old"], &only[..]].concat());
     assert_says(&ended, 0, &["1 passed (manifests only)"]);
 }
@@ -228,7 +224,7 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
     let run = ["run", "shop.yaml", "--only", "deployment.manifests"];
     assert_says(&place.gauntlet(&run), 1, &["1 failed", "kubernetes.drains"]);
     let accepted = place.gauntlet(&[&run[..], &["--accept", "kubernetes.drains=drained by hand"]].concat());
-    assert_says(&accepted, 0, &["1 passed (manifests only)", "accepted failure", "): drained by hand"]);
+    assert_says(&accepted, 0, &["1 passed", "accepted failure", "): drained by hand"]);
     // Accepting a different promise has no effect.
     let other = place.gauntlet(&[&run[..], &["--accept", "kubernetes.starts=drained by hand"]].concat());
     assert_says(&other, 1, &["1 failed"]);
@@ -244,7 +240,7 @@ pub fn warnings_of_the_api_are_reported_with_their_objects() {
 pub fn a_misspelt_official_image_gets_no_stand_in() {
     live_test::require_root();
     let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
-    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["ngnix:1.27; did you mean nginx?"]);
+    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
 }
 
 /// A job that succeeds if its script does, in that image, with the host path `/host` on the folder.
@@ -280,7 +276,6 @@ pub fn images_of_tools_have_what_scripts_use() {
     let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
     let jobs = [
         ("alpine", format!("cat /etc/alpine-release; /sbin/apk update; {cron}")),
-        ("natsio/nats-box", "nats --version; command -v nc nslookup; nats context add a --select".to_owned()),
         ("redis:7-alpine", "/bin/ash -c true; command -v nc; command -v wget".to_owned()),
     ];
     let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));

@@ -31,7 +31,7 @@ const DEMANDING: [&str; 9] = [
 fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
     let mut command = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     let state = user.home().join("state");
-    command.arg("run").args(arguments).env("GAUNTLET_STATE_DIR", &state).env("CI", "1");
+    command.arg("run").args(arguments).env("GAUNTLET_STATE_DIR", &state).env("CI", "1").env("GAUNTLET_PULL", "never");
     // Bundled systems are unpacked there.
     command.env("XDG_CACHE_HOME", user.home().join("cache"));
     let ended = ended(command.output().expect("the program starts"));

@@ -63,7 +63,7 @@ pub fn an_image_missing_from_the_embedded_cluster_is_an_error_not_a_failure() {
     std::fs::write(&frontend, text.replace("/gb-frontend:", "/missing-image:")).unwrap();
     let system = system.to_str().expect("a temporary path is text");
     let ended = place.gauntlet(&["run", "--system", system, "--only", "deployment.ready"]);
-    let says = ["cannot run the image", "/missing-image:", "frontend does not start", "--cluster kind"];
+    let says = ["cannot run the image", "/missing-image:", "--image-archive"];
     assert_failed(&place, &ended, 3, &says);
     assert_reported(&place, "<error", &["cannot run the image"]);
 }

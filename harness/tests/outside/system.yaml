@@ -3,6 +3,7 @@
 name: outside
 title: A shop that is reached from outside
 document: outside.md
+packagedPrograms: true
 overlays:
   only: {path: deploy, default: true}
   # The proxy shows a certificate for the host, and not the one that the Ingress names.

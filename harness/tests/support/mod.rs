@@ -37,6 +37,7 @@ impl Place {
             .args(arguments)
             .current_dir(self.folder.path())
             .env("GAUNTLET_STATE_DIR", self.path("state"))
+            .env("GAUNTLET_PULL", "never")
             .env_remove("RUST_LOG")
             .env("CI", "1");
         command

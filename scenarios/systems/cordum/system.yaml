@@ -3,6 +3,7 @@
 name: cordum
 title: Cordum control plane
 document: cordum.md
+packagedPrograms: true
 
 overlays:
   base:

@@ -3,6 +3,7 @@
 name: gorax
 title: Gorax workflow automation
 document: gorax.md
+packagedPrograms: true
 
 overlays:
   development:

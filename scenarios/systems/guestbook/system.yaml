@@ -3,6 +3,7 @@ name: guestbook
 title: PHP guestbook with Redis
 document: the guestbook tutorial
 documentUrl: https://kubernetes.io/docs/tutorials/stateless-application/guestbook/
+packagedPrograms: true
 
 overlays:
   production:

@@ -4,6 +4,7 @@
 name: kosmos-control-plane
 title: KOSMOS control plane, with other etcd servers in place of those of K3s
 document: kosmos.md
+packagedPrograms: true
 
 overlays:
   etcd:

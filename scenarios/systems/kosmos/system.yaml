@@ -3,6 +3,7 @@
 name: kosmos
 title: KOSMOS agent platform
 document: kosmos.md
+packagedPrograms: true
 
 overlays:
   production:

@@ -2,6 +2,7 @@
 name: ledger
 title: Ledger database
 document: README.md
+packagedPrograms: true
 
 overlays:
   production:

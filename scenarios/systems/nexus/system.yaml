@@ -3,6 +3,7 @@
 name: nexus
 title: Nexus Runtime
 document: nexus.md
+packagedPrograms: true
 
 overlays:
   base:

@@ -3,6 +3,7 @@
 name: volundr
 title: Volundr
 document: volundr.md
+packagedPrograms: true
 
 overlays:
   required:

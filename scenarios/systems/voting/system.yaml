@@ -3,6 +3,7 @@ name: voting
 title: Example voting app
 document: the voting app's README
 documentUrl: https://github.com/dockersamples/example-voting-app/blob/63e9150/README.md
+packagedPrograms: true
 
 overlays:
   production:

@@ -26,7 +26,8 @@ pub const DEADLINE: Duration = Duration::from_secs(60);
 pub async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(FaultContext) -> Outcome) -> Outcome {
     let folder = tempfile::tempdir()?;
     // Agents on nodes look for the processes of pods on the machine.
-    let provider = Embedded { state_dir: folder.path().join("state"), host_access: true, ideal: true, dns_ttl: None };
+    let provider =
+        Embedded { state_dir: folder.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
     let id = name.split('_').next().unwrap_or(name);
     let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await.map_err(text)?.into();
     let fault_context = FaultContext {

@@ -3,7 +3,7 @@
 pub mod apt;
 pub mod programs;
 pub mod pypi;
-pub mod release;
+mod release;
 
 use crate::notice::notice;
 use crate::render;
@@ -13,13 +13,19 @@ use pypi::Release;
 use serde_json::Value;
 
 /// Ensures that the programs needed by a system and its objects, and the `tools` of its scenarios, are installed,
-/// installing missing ones unless `no_install` is set.
+/// installing missing ones unless `no_install` is set. The `real` images bring their own programs.
 ///
 /// # Errors
 /// A program is missing and may not or cannot be installed. The hint gives the install command.
-pub async fn ensure(contract: &Contract, objects: &[Value], tools: &[Tool], no_install: bool) -> Result<(), Error> {
-    ensure_programs(&programs::needed(contract, objects, tools), no_install).await?;
-    if programs::use_busybox(objects) {
+pub async fn ensure(
+    contract: &Contract,
+    objects: &[Value],
+    tools: &[Tool],
+    real: &[String],
+    no_install: bool,
+) -> Result<(), Error> {
+    ensure_programs(&programs::needed(contract, objects, tools, real), no_install).await?;
+    if programs::use_busybox(objects, real) {
         ensure_busybox(no_install).await;
     }
     ensure_own(&programs::own(contract), "a stand-in takes its place", no_install).await;
@@ -30,6 +36,14 @@ pub async fn ensure(contract: &Contract, objects: &[Value], tools: &[Tool], no_i
         ensure_kubectl(no_install).await;
     }
     Ok(())
+}
+
+/// Ensures that the programs are installed that every embedded cluster of this user needs.
+///
+/// # Errors
+/// As [`ensure`].
+pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
+    ensure_programs(&programs::of_cluster(), no_install).await
 }
 
 /// Tries to install kubectl for documented commands. If it is missing, the scenario that runs them reports that.

@@ -1,6 +1,7 @@
 //! Which programs a system needs on this machine, and which package has each.
 
 use super::pypi::{self, Release};
+use super::release;
 use crate::images;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::store::StoreKind;
@@ -89,16 +90,22 @@ impl Tool {
     }
 }
 
+/// The programs that every embedded cluster of this user needs. `crun` does the work of `runc`.
+pub fn of_cluster() -> Vec<Program> {
+    let is_replaced = |program: &Program| program.name == "runc" && find("runc").is_none() && find("crun").is_some();
+    let of_users = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
+    CLUSTER.into_iter().filter(|program| !is_replaced(program)).chain(of_users).collect()
+}
+
 /// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known,
-/// and `tools` those of the scenarios that will run.
-pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<Program> {
-    let stores = contract.stores.iter().flat_map(|store| match store.kind {
+/// and `tools` those of the scenarios that will run. The `real` images need nothing.
+pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[String]) -> Vec<Program> {
+    let stores = contract.stores.iter().filter(|_| objects.is_empty()).flat_map(|store| match store.kind {
         StoreKind::RedisCluster { .. } | StoreKind::Redis { .. } => REDIS.to_vec(),
         StoreKind::NatsJetstream { .. } => NATS.to_vec(),
         StoreKind::Postgres { .. } => POSTGRES.to_vec(),
         StoreKind::Etcd => ETCD.to_vec(),
     });
-    let of_users = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
     let has_ingress = objects.iter().any(|object| object["kind"] == "Ingress");
     let ingress = INGRESS.into_iter().filter(|_| has_ingress && Tool::IngressProxy.is_used(tools, objects));
     let monitored = contract.monitoring.as_ref().filter(|_| Tool::Prometheus.is_used(tools, objects));
@@ -110,15 +117,10 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<Pro
     let has_cluster = contract.stores.iter().any(|store| matches!(store.kind, StoreKind::RedisCluster { .. }));
     let exporter =
         REDIS_EXPORTER.into_iter().filter(|_| objects.is_empty() && has_cluster && contract.monitoring.is_some());
-    let of_cluster = CLUSTER
-        .into_iter()
-        .chain(of_users)
-        .chain(ingress)
-        .chain(monitoring)
-        .chain(alerting)
-        .chain(nearest)
-        .chain(exporter);
-    let mut programs: Vec<Program> = of_cluster.chain(stores).chain(of_images(objects)).collect();
+    let of_cluster =
+        of_cluster().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest).chain(exporter);
+    let mut programs: Vec<Program> =
+        of_cluster.chain(stores).chain(packaged(objects, real).flat_map(of_image)).collect();
     programs.sort();
     programs.dedup();
     programs
@@ -130,17 +132,20 @@ fn image_names(objects: &[Value]) -> impl Iterator<Item = &str> {
     names.map(short_name)
 }
 
-/// Whether containers may use BusyBox commands that this machine lacks. They can start without them.
-pub fn use_busybox(objects: &[Value]) -> bool {
-    let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
-    let mut images = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
-    images.any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
+/// A deployment's images without the `real` ones.
+fn packaged<'a>(objects: &'a [Value], real: &'a [String]) -> impl Iterator<Item = &'a str> {
+    objects.iter().flat_map(images::names).filter(|name| !real.iter().any(|real| real == name))
 }
 
-/// The programs that run for a deployment's images. Images that only share an official image's last name component get
-/// stand-ins.
-fn of_images(objects: &[Value]) -> Vec<Program> {
-    let programs = image_names(objects).flat_map(|name| match name {
+/// Whether containers may use BusyBox commands that this machine lacks. They can start without them.
+pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
+    let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
+    packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
+}
+
+/// The packaged programs for an image, the main one first. One that only shares the last part of an official name has none.
+fn of_image(image: &str) -> Vec<Program> {
+    match short_name(image) {
         "redis" => REDIS.to_vec(),
         "oliver006/redis_exporter" => REDIS_EXPORTER.to_vec(),
         "nats" => NATS.to_vec(),
@@ -149,8 +154,20 @@ fn of_images(objects: &[Value]) -> Vec<Program> {
         "quay.io/coreos/etcd" | "gcr.io/etcd-development/etcd" | "registry.k8s.io/etcd" => ETCD.to_vec(),
         "edoburu/pgbouncer" => PGBOUNCER.to_vec(),
         _ => vec![],
-    });
-    programs.collect()
+    }
+}
+
+/// The version of the packaged program for an image, if it reports one.
+pub async fn packaged_version(image: &str) -> Option<String> {
+    let program = match short_name(image) {
+        // The server is not on the path, and its package has the same version.
+        "postgres" => "psql",
+        "busybox" | "alpine" => "busybox",
+        "envoyproxy/envoy" => pypi::ENVOY.program,
+        "prom/prometheus" => MONITORING[0].name,
+        _ => of_image(image).first()?.name,
+    };
+    release::version(&version(program).await?).map(str::to_owned)
 }
 
 /// Optional programs that replace stand-ins if installed: the images' own programs and the nearest programs.
@@ -249,7 +266,7 @@ pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     for program in own(contract).iter().map(|release| release.program) {
         versions.extend(version(program).await.map(|reported| (program.to_owned(), reported)));
     }
-    for program in needed(contract, &[], &Tool::ALL) {
+    for program in needed(contract, &[], &Tool::ALL, &[]) {
         if let Some(reported) = version(program.name).await {
             let old = program.newer.filter(|release| !release.is_met_by(&reported));
             let wanted =
@@ -265,7 +282,11 @@ const VERSION_SUBCOMMAND: [&str; 1] = [pypi::SEAWEEDFS.program];
 
 /// The first line of a program's version output; `None` if it is not installed.
 pub async fn version(name: &str) -> Option<String> {
-    let question = if VERSION_SUBCOMMAND.contains(&name) { "version" } else { "--version" };
+    let question = match name {
+        _ if VERSION_SUBCOMMAND.contains(&name) => "version",
+        "busybox" => "--help",
+        _ => "--version",
+    };
     let output = tokio::process::Command::new(find(name)?).arg(question).kill_on_drop(true).output().await.ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
     text.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
@@ -288,7 +309,7 @@ mod tests {
     fn a_system_needs_the_programs_of_its_stores_once() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
-        let names: Vec<&str> = needed(&contract, &[], &Tool::ALL).iter().map(|program| program.name).collect();
+        let names: Vec<&str> = needed(&contract, &[], &Tool::ALL, &[]).iter().map(|program| program.name).collect();
         assert_eq!(
             names,
             [
@@ -309,7 +330,7 @@ mod tests {
         let text = include_str!("../../../../scenarios/systems/volundr/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
         assert_eq!(own(&contract), [pypi::ENVOY]);
-        assert!(needed(&contract, &[], &Tool::ALL).iter().all(|program| program.name != pypi::ENVOY.program));
+        assert!(needed(&contract, &[], &Tool::ALL, &[]).iter().all(|program| program.name != pypi::ENVOY.program));
         let pulled = with_pulled(contract);
         let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
         assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
@@ -331,9 +352,7 @@ mod tests {
 
     #[test]
     fn a_deployment_without_a_contract_needs_the_programs_of_its_images() {
-        let pod = |image: &str| json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}});
-        let names =
-            |image: &str| -> Vec<&str> { of_images(&[pod(image)]).iter().map(|program| program.name).collect() };
+        let names = |image: &str| -> Vec<&str> { of_image(image).iter().map(|program| program.name).collect() };
         assert_eq!(names("docker.io/library/redis:7-alpine"), ["redis-server", "redis-cli"]);
         assert_eq!(names("nats@sha256:ab"), ["nats-server"]);
         assert_eq!(names("postgres:15-alpine"), ["pg_ctlcluster"]);
@@ -341,7 +360,7 @@ mod tests {
         assert_eq!(names("quay.io/coreos/etcd:v3.5.15"), ["etcd", "etcdctl"]);
         for replaced in ["bitnami/etcd:3.5", "bitnami/redis:7", "acme/postgres:15", "localhost:5000/nats", "shop/web:1"]
         {
-            assert!(names(replaced).is_empty(), "a stand-in runs in place of {replaced}");
+            assert!(names(replaced).is_empty(), "{replaced} has no packaged program");
         }
     }
 
@@ -357,7 +376,7 @@ mod tests {
         ] {
             let objects =
                 [json!({"kind": "Ingress"}), json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}})];
-            let needed = needed(&contract, &objects, tools);
+            let needed = needed(&contract, &objects, tools, &[]);
             assert_eq!([MONITORING[0], INGRESS[0]].map(|it| needed.contains(&it)), expected, "{tools:?} {image}");
         }
     }

@@ -23,6 +23,7 @@ use gauntlet_core::checkers::TimeWindow;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::finding::Delay;
 use gauntlet_core::remark::Remark;
+use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Capability, Contract, Error, Seed};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,9 +90,14 @@ pub trait Provider: Send + Sync {
         self.name().to_owned()
     }
 
-    /// Whether nodes pull images, so that the deployment's own programs run.
+    /// Whether nodes pull images by themselves. Otherwise they can run programs of this machine too.
     fn pulls_images(&self) -> bool {
         true
+    }
+
+    /// What runs for each image, where Gauntlet and not the nodes has fetched them.
+    async fn supplies(&self) -> Supplies {
+        Supplies::new()
     }
 
     /// The objects as such a cluster can run them. `images` says what runs under the names of the system's images.
@@ -179,7 +185,7 @@ pub trait Cluster: Send + Sync {
         BTreeMap::new()
     }
 
-    /// Whether the cluster runs no images and has no machines of its own, so that an unknown image or an unschedulable
+    /// Whether the cluster has no machines of its own, so that an image that it lacks or an unschedulable
     /// pod says nothing about the deployment.
     fn is_simulated(&self) -> bool {
         false
@@ -193,6 +199,21 @@ pub trait Cluster: Send + Sync {
     /// The delays that affected a pod, of those that `--ideal` switches off.
     async fn met_delays(&self, _namespace: &str, _pod: &str) -> Vec<Delay> {
         vec![]
+    }
+
+    /// The hosts outside of the cluster that a pod has looked for, and that this cluster keeps it from.
+    async fn missed_hosts(&self, _namespace: &str, _pod: &str) -> Vec<String> {
+        vec![]
+    }
+
+    /// What has run for images that no manifest names, such as those of an operator's pods.
+    async fn late_images(&self) -> Result<Supplies, Error> {
+        Ok(Supplies::new())
+    }
+
+    /// Whether a container is killed at its memory limit.
+    fn enforces_limits(&self) -> bool {
+        true
     }
 
     /// When the rules of Services followed a change later than the cluster's own delays allow, as far as it can tell.

@@ -58,9 +58,9 @@ impl Workload {
         runs || self.is_unready(snapshot)
     }
 
-    /// The pod and container in which this job works, which may be an init container.
+    /// The pod and container in which this workload starts or works, which may be an init container.
     pub fn working(&self, snapshot: &Snapshot) -> Option<(String, String)> {
-        let mut pods = self.pods(snapshot).filter(|_| !self.is_serving());
+        let mut pods = self.pods(snapshot).filter(|pod| !self.is_serving() || !is_ready(pod));
         let initial = |pod: &Pod| Some((pod.name_any(), statuses(pod).filter(|it| runs(it)).last()?.name.clone()));
         self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| initial(pod)))
     }

@@ -65,8 +65,8 @@ const NO_ROOM_FOR: Duration = Duration::from_secs(10);
 /// How long a ready pod may hold another pod's volume: an update may be about to terminate it.
 const IN_USE_FOR: Duration = Duration::from_secs(5);
 
-/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Programs there
-/// start at once.
+/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Stand-ins and
+/// the packaged programs that a contract asks for start at once.
 const STILL_FOR: Duration = Duration::from_secs(60);
 
 /// How long pods may stay unchanged when only endless jobs remain.
@@ -112,6 +112,13 @@ impl Startup {
     /// as long again for its next attempt.
     pub fn new(is_simulated: bool, within: Duration) -> Self {
         Self { standstill: Standstill::new(is_simulated, within / 2), ..Self::default() }
+    }
+
+    /// Unknown programs may take long to start. Beside a crash they have the time of a job, and otherwise all of `within`.
+    #[must_use]
+    pub fn with_unknown_programs(mut self, has_some: bool) -> Self {
+        self.standstill.has_unknown_programs = has_some;
+        self
     }
 
     fn is_simulated(&self) -> bool {
@@ -164,7 +171,7 @@ impl Startup {
         self.standstill.excused_until.is_some_and(|until| now < until)
     }
 
-    /// Takes note of the last lines that a running job has written, each with its timestamp.
+    /// Takes note of the last lines that a starting workload has written, each with its timestamp.
     pub fn read_log(&mut self, now: Instant, job: &Workload, tail: &str) {
         self.standstill.read_log(now, job, tail);
     }
@@ -223,7 +230,8 @@ impl Startup {
         let may_go_on = jobs.iter().any(|job| !self.standstill.has_stalled(now, job, snapshot))
             || problems(workloads, snapshot, existing).iter().any(Problem::is_crash);
         let delay = pods().map(|pod| first_answer_after(pod)).max().unwrap_or_default();
-        match self.is_simulated() && !may_go_on && now - since >= STILL_FOR + delay {
+        let starts_at_once = self.is_simulated() && !self.standstill.has_unknown_programs;
+        match starts_at_once && !may_go_on && now - since >= STILL_FOR + delay {
             true => unready(&serving, snapshot, existing, &[], now - begun),
             false => vec![],
         }

@@ -45,6 +45,8 @@ struct Seen {
 #[derive(Debug, Default)]
 pub(super) struct Standstill {
     pub is_simulated: bool,
+    /// Some programs may take long to start, also on a simulated cluster.
+    pub has_unknown_programs: bool,
     /// How long a running job may show no sign of work.
     job_quiet_for: Duration,
     /// Until then, programs may fail because of the cluster.
@@ -105,7 +107,9 @@ impl Standstill {
     /// When the workload last changed, or its log showed work.
     pub fn last_change(&self, workload: &Workload, snapshot: &Snapshot) -> Option<Instant> {
         let seen = self.workloads.get(workload)?;
-        let worked = seen.log.worked.filter(|_| workload.endless_command(snapshot).is_none());
+        let may_work =
+            workload.endless_command(snapshot).is_none() && (self.has_unknown_programs || !workload.is_serving());
+        let worked = seen.log.worked.filter(|_| may_work);
         seen.state.as_ref().map(|(_, since)| *since).max(worked)
     }
 
@@ -113,13 +117,13 @@ impl Standstill {
     /// start, so only a job that runs can stall there.
     pub fn has_stalled(&self, now: Instant, workload: &Workload, snapshot: &Snapshot) -> bool {
         let quiet = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
-        if workload.is_serving() {
-            let within = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
-            return self.is_simulated && quiet >= within;
-        }
         let polls = self.workloads.get(workload).is_some_and(|seen| seen.log.polls(now));
         let only_waits = polls || workload.endless_command(snapshot).is_some();
         let within = if only_waits { STILL_FOR } else { self.job_quiet_for.max(STILL_FOR) };
+        if workload.is_serving() {
+            let probed = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
+            return self.is_simulated && quiet >= if self.has_unknown_programs { probed.max(within) } else { probed };
+        }
         (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(runs))) && quiet >= within
     }
 }

@@ -165,6 +165,24 @@ fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
 }
 
 #[test]
+fn an_unknown_program_may_take_minutes_to_start() {
+    let running = json!({"name": "main", "image": "shop:1", "imageID": "", "ready": false, "restartCount": 0,
+        "state": {"running": {}}});
+    let (workloads, start, none) = (both(), Instant::now(), Existing::default());
+    let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
+    for at in [0, 250] {
+        assert!(startup.still(start + seconds(at), &workloads, &snapshot(&running, true), &none).is_empty());
+    }
+    let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
+    for (at, restarts, is_certain) in [(0, 1, false), (80, 3, false), (150, 4, true)] {
+        let snapshot = snapshot(&waiting("CrashLoopBackOff", restarts), false);
+        let certain =
+            startup.certain(start + seconds(at), &workloads, &snapshot, &problems(&workloads, &snapshot, &none));
+        assert_eq!(!certain.is_empty(), is_certain, "after {at} s beside a database that is starting");
+    }
+}
+
+#[test]
 fn a_missing_object_is_certain_within_seconds() {
     let mut existing = Existing::default();
     existing.insert("ConfigMap", &[]);

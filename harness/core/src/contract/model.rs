@@ -42,6 +42,10 @@ pub struct Contract {
     pub prerequisites: Prerequisites,
     #[serde(default)]
     pub images: Vec<Image>,
+    /// Embedded clusters run packaged programs for images such as `redis`, and ask no registry and no local engine, so that the
+    /// result is the same on every machine. `--pull` and `--image` override it.
+    #[serde(default)]
+    pub packaged_programs: bool,
     #[serde(default)]
     pub security: Vec<Security>,
     /// The complete Kubernetes API permissions of service accounts.

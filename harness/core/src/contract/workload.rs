@@ -263,7 +263,7 @@ pub enum ImageSource {
     Standin(String),
     /// A stand-in that only answers on these ports.
     Listener(Vec<u16>),
-    /// A real image to pull in its place, on providers that pull.
+    /// Another image, which runs in its place.
     Image(String),
     /// The image's own program, installed on the machine. Not written in contracts: derived from [`Image::program`].
     #[serde(skip)]
@@ -274,6 +274,11 @@ pub enum ImageSource {
 }
 
 impl Image {
+    /// An entry that is in no file.
+    pub fn new(name: String, runs: ImageSource) -> Self {
+        Self { name: Located { value: name, line: 0, column: 0 }, runs, program: None, nearest: None, jobs: vec![] }
+    }
+
     /// Describes what runs in place of the image; `None` if the real program runs.
     pub fn stand_in(&self) -> Option<String> {
         match &self.runs {

@@ -60,6 +60,8 @@ pub enum NotObserved {
     RateLimitTooHigh { per_second: u32 },
     /// What runs in place of this controller does not implement these settings, which can change the result.
     UnimplementedSettings { controller: String, settings: Vec<String> },
+    /// The cluster has no cgroup, so that no container is killed at its memory limit.
+    LimitsNotEnforced,
     /// The Secrets with the certificates of these hosts are absent or unreadable.
     CertificatesNotRead { hosts: Vec<String> },
     /// The server did not report the request headers that reached it, which only a stand-in does.

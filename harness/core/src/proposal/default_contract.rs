@@ -1,10 +1,9 @@
 //! The contract for a deployment that has none. It promises nothing, so a run judges only the expectations of every
-//! deployment. It supplies what the manifests leave open, and stand-ins for unavailable images.
+//! deployment. It supplies what the manifests leave open.
 
 use super::row::Row;
 use super::unasked::unasked;
-use super::undecided::undecided;
-use super::{Source, images, invented, inventory, needs, startup_timeout, stores};
+use super::{Source, invented, inventory, needs, startup_timeout, stores};
 use crate::contract::Contract;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list as list_of};
@@ -28,14 +27,14 @@ pub struct DefaultContract {
     pub remarks: Vec<Remark>,
 }
 
-/// The default contract for these manifests. With `stands_in`, unavailable images are replaced by stand-ins.
+/// The default contract for these manifests. A cluster that `is_simulated` also gets the classes that they name.
 ///
 /// # Errors
 /// The manifests contain a name that is invalid in a contract.
 pub fn default_contract(
     source: Source<'_>,
     manifests: &[Manifest],
-    stands_in: bool,
+    is_simulated: bool,
 ) -> Result<DefaultContract, Problems> {
     let known = Manifests::of(manifests);
     let entries = |rows: Vec<Row>| rows.into_iter().map(Row::into_value).collect::<Vec<Value>>();
@@ -55,7 +54,7 @@ pub fn default_contract(
     let autoscalers: Vec<Value> = autoscalers.collect();
     let ingresses = known.of_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     let ingresses: Vec<Value> = ingresses.collect();
-    let (stores, logins) = stores::replicated(&known, stands_in);
+    let (stores, logins) = stores::replicated(&known);
     let secrets: Vec<Value> = secrets.into_iter().chain(logins).collect();
     let text = json!({
         "name": source.name,
@@ -69,12 +68,11 @@ pub fn default_contract(
             "certificates": certificates,
             "secrets": secrets,
         },
-        "images": if stands_in { entries(images::propose(&known)) } else { vec![] },
         "workloads": entries(workloads),
         "stores": stores,
         "autoscalers": autoscalers,
         "ingresses": ingresses,
-        "endpoints": stores::endpoints(&known, stands_in),
+        "endpoints": stores::endpoints(&known),
         "steadyState": {"within": format!("{}s", startup_timeout::steady_within(&known))},
         "objectives": {},
     });
@@ -83,7 +81,7 @@ pub fn default_contract(
     let is_left_out = |manifest: &&Manifest| left_out.iter().any(|other| std::ptr::eq(*other, *manifest));
     let mut objects: Vec<Value> =
         manifests.iter().filter(|manifest| !is_left_out(manifest)).map(|m| m.object.clone()).collect();
-    let (classes, priorities, runtimes) = if stands_in {
+    let (classes, priorities, runtimes) = if is_simulated {
         (missing_classes(&known), missing_priorities(&known), missing_runtimes(&known))
     } else {
         Default::default()
@@ -101,8 +99,7 @@ pub fn default_contract(
     objects.extend(priorities.into_iter().map(priority_class));
     objects.extend(runtimes.into_iter().map(runtime_class));
     let remarks = incomplete(generated, &left_out).into_iter().chain(stood_in);
-    let remarks =
-        remarks.chain(not_started).chain(undecided(&known, &contract.images)).chain(unasked(&known)).collect();
+    let remarks = remarks.chain(not_started).chain(unasked(&known)).collect();
     let left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     Ok(DefaultContract { contract, objects, left_out, remarks })
 }

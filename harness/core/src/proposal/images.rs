@@ -1,12 +1,15 @@
-//! Chooses between the real program and a stand-in for each image, on a cluster that pulls no images. Only this module
-//! decides that, unless a contract does. The result is the contract's `images`, which providers apply.
+//! Listeners in place of images that cannot be had, where the user asks for them; and the images that have a packaged
+//! program. Listeners are written into the contract's `images`, which providers apply.
 
-use super::row::Row;
 use super::stores;
+use super::undecided::undecided;
+use crate::Contract;
+use crate::contract::workload::{Image, ImageSource};
 use crate::manifests::workload::{Workload, container_ports};
 use crate::manifests::{Manifest, Manifests, image_name};
+use crate::remark::Remark;
 use crate::suggest;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Images built into embedded clusters, without the Docker Hub registry and `library/` prefix.
@@ -41,6 +44,11 @@ pub fn short_name(image: &str) -> &str {
 /// Whether the real program is available without pulling the image.
 pub fn is_at_hand(image: &str) -> bool {
     BUILT_IN.contains(&short_name(image))
+}
+
+/// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own, so a contract must ask for it.
+pub fn is_packaged(image: &str) -> bool {
+    is_at_hand(image) && short_name(image) != "natsio/nats-box"
 }
 
 /// Whether this is an off-the-shelf image, such as a store's server, rather than the deployment's own.
@@ -84,24 +92,29 @@ pub fn official_image_meant(image: &str) -> Option<&'static str> {
     suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))
 }
 
-/// A listener stand-in for each unavailable image, on every port that its workloads serve. A misspelt official image
-/// gets none: it would run here and nowhere else.
-pub fn propose(manifests: &Manifests<'_>) -> Vec<Row> {
-    let mut images: BTreeMap<&str, (BTreeSet<u16>, String)> = BTreeMap::new();
+/// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt official
+/// image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
+pub fn add_stand_ins(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Remark> {
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::of(&manifests);
+    let name_of = |container: &'_ Value| image_name(container["image"].as_str().unwrap_or_default()).to_owned();
+    let is_wanted = |container: &Value| {
+        let image = container["image"].as_str().unwrap_or_default();
+        names.contains(image) && !is_packaged(image) && official_image_meant(image).is_none()
+    };
+    let mut images: BTreeMap<String, BTreeSet<u16>> = BTreeMap::new();
     for workload in manifests.workloads.iter().chain(manifests.unusable.iter().map(|(workload, _)| workload)) {
-        for container in workload.all_containers() {
-            let name = image_name(container["image"].as_str().unwrap_or_default());
-            if name.is_empty() || is_at_hand(name) || official_image_meant(name).is_some() {
-                continue;
-            }
-            let (all, _) = images.entry(name).or_insert_with(|| (BTreeSet::new(), workload.manifest.origin()));
-            all.extend(ports(manifests, workload, container));
+        for container in workload.all_containers().filter(|container| is_wanted(container)) {
+            images.entry(name_of(container)).or_default().extend(ports(&manifests, workload, container));
         }
     }
-    let row = |(name, (ports, origin)): (&str, (BTreeSet<u16>, String))| {
-        Row::new(origin).with("name", name).with("runs", json!({"listener": ports}))
-    };
-    images.into_iter().map(row).collect()
+    if contract.promises.is_empty() {
+        stores::remove_replaced(contract, &manifests, |container| images.contains_key(&name_of(container)));
+    }
+    let listener =
+        |(name, ports): (String, BTreeSet<u16>)| Image::new(name, ImageSource::Listener(ports.into_iter().collect()));
+    contract.images.extend(images.into_iter().map(listener));
+    undecided(&manifests, &contract.images)
 }
 
 /// The ports that a container answers on.

@@ -6,7 +6,7 @@
 //! - [`inventory`], [`budgets`]: workloads; PodDisruptionBudgets and the quorums that they imply
 //! - [`stores`]: data stores recognised by their images, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
-//! - [`images`]: stand-ins for unavailable images
+//! - [`images`]: the stand-ins that `--stand-ins` adds
 //! - [`needs`]: objects that the manifests use but do not define; [`invented`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
@@ -28,8 +28,9 @@ mod undecided;
 
 pub use budgets::pods;
 pub use default_contract::{DefaultContract, default_contract};
-pub(crate) use images::is_at_hand;
-pub use images::{ContainerId, answering_ports, is_official, official_image_meant, short_name};
+pub use images::{
+    ContainerId, add_stand_ins, answering_ports, is_at_hand, is_official, is_packaged, official_image_meant, short_name,
+};
 pub use row::LeftOut;
 pub use stores::services_of_stores;
 pub(crate) use stores::{NODE_TIMEOUT_MS, SYNC_INTERVAL, Settings, without_quorum};
@@ -111,7 +112,6 @@ pub fn propose(source: Source<'_>, manifests: &[Manifest]) -> Proposal {
         false => section(&mut text, "", "promises", "", &promises),
     }
     needs::write(&mut text, &manifests, (!definitions.is_empty()).then_some(source.definitions), stores.secrets);
-    section(&mut text, "", "images", IMAGES, &images::propose(&manifests));
     text.push_str("\n");
     section(&mut text, "", "workloads", "", &workload_rows(&manifests, network.restricts()));
     section(&mut text, "", "stores", "", &stores.stores);
@@ -130,8 +130,6 @@ const HEAD: &str = "\
 # starts, stays ready, restarts and drains. Unconfirmed entries are reported but do not affect the verdict. Check them against
 # your documentation, then delete `unconfirmed: true`, or confirm them all with `gauntlet init --accept`.
 ";
-const IMAGES: &str =
-    "These images are not available, so stand-ins answer on their ports. If nodes can pull an image, delete its entry.";
 const OBJECTIVES: &str = "
 # Manifests do not contain these limits, so they are examples: replace them with what you promise.
 objectives:

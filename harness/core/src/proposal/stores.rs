@@ -10,6 +10,7 @@ pub use settings::Settings;
 
 use super::DRAIN;
 use super::row::Row;
+use crate::Contract;
 use crate::lint::MistakeKind;
 use crate::manifests::workload::Workload;
 use crate::manifests::{Manifest, Manifests, list, target_port};
@@ -52,13 +53,12 @@ pub fn propose(manifests: &Manifests<'_>) -> Proposed {
 }
 
 /// Patroni-managed PostgreSQL clusters as contract entries without promises, and the Secrets that their clients need.
-/// With `stands_in`, unavailable images are replaced by stand-ins.
-pub fn replicated(manifests: &Manifests<'_>, stands_in: bool) -> (Vec<Value>, Vec<Value>) {
+pub fn replicated(manifests: &Manifests<'_>) -> (Vec<Value>, Vec<Value>) {
     let mut proposed = Proposed::default();
     for workload in &manifests.workloads {
         let found = known(manifests, workload).filter(|found| known::is_postgres(found.container));
         if let Some(found) = found.filter(|found| patroni::decides(workload, found.container)) {
-            proposed.postgres(manifests, workload, &found, stands_in);
+            proposed.postgres(manifests, workload, &found);
         }
     }
     let without_promise = |row: Row| {
@@ -82,17 +82,13 @@ pub fn without_quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Opt
     Some(MistakeKind::NoQuorum { workload, leaving: replicas - floor, replicas, because })
 }
 
-/// Contract endpoints for the Services of stores whose protocol clients support. With `stands_in`, unavailable images
-/// are replaced by stand-ins.
-pub fn endpoints(manifests: &Manifests<'_>, stands_in: bool) -> Vec<Value> {
+/// Contract endpoints for the Services of stores whose protocol clients support.
+pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut asked = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let uses_tls = Settings::of(manifests, workload).has("tls");
         for container in workload.containers() {
             let Some((scheme, port)) = known::protocol(container).filter(|_| !uses_tls) else { continue };
-            if stands_in && !super::images::is_at_hand(container["image"].as_str().unwrap_or_default()) {
-                continue;
-            }
             let of = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
                 let outside = ports.find(|it| workload.port(target_port(it)) == Some(port))?["port"].as_u64()?;
@@ -136,26 +132,24 @@ fn replicas_per_primary(manifests: &Manifests<'_>, workload: &Workload<'_>) -> u
     number.and_then(|number| number.parse().ok()).unwrap_or(1)
 }
 
-/// Why Gauntlet's clients cannot reach the real program.
-fn replaced(container: &Value) -> Option<String> {
-    let image = container["image"].as_str().unwrap_or_default();
-    (!super::images::is_at_hand(image)).then(|| {
-        format!("a stand-in runs in place of {image}: if the image can be pulled, remove the stand-in and uncomment this entry")
-    })
+/// Removes the stores and endpoints of a default contract whose servers are replaced: a listener speaks no protocol.
+pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>, is_replaced: impl Fn(&Value) -> bool) {
+    for workload in &manifests.workloads {
+        let store = known(manifests, workload).map(|found| found.container);
+        if workload.containers().filter(|it| known::protocol(it).is_some()).chain(store).any(&is_replaced) {
+            contract.stores.retain(|store| store.workload.value != workload.name);
+            let is_its = |name: &str| manifests.services(workload).any(|service| service.name() == name);
+            contract.endpoints.retain(|endpoint| !endpoint.service().is_some_and(is_its));
+        }
+    }
 }
 
 /// Why Gauntlet's clients cannot use a store as proposed.
-fn obstacle(settings: &str, container: &Value) -> Option<String> {
+fn obstacle(settings: &str) -> Option<String> {
     let wanted = ["requirepass", "tls-port", "authorization", "tls {", "tls:"];
     let wants: Vec<&str> = wanted.into_iter().filter(|word| settings.contains(word)).collect();
-    replaced(container).or_else(|| {
-        (!wants.is_empty()).then(|| {
-            format!(
-                "its settings have {}: add `password` and `clientTls`, then uncomment this entry",
-                wants.join(" and ")
-            )
-        })
-    })
+    let advice = "add `password` and `clientTls`, then uncomment this entry";
+    (!wants.is_empty()).then(|| format!("its settings have {}: {advice}", wants.join(" and ")))
 }
 
 /// Why a single server may lose acknowledged writes with its pod.
@@ -251,13 +245,13 @@ impl Proposed {
                 (json!({"nats-jetstream": kind}), 4222, (replicas >= 3).then_some("consensus"))
             }
             Known::Primary if known::is_postgres(found.container) => {
-                return self.postgres(manifests, workload, found, true);
+                return self.postgres(manifests, workload, found);
             }
             _ => return,
         };
         let is_redis = !matches!(found.known, Known::JetStream);
         let access = Access::of(manifests, workload, default_port);
-        let off = obstacle(&settings.text, found.container)
+        let off = obstacle(&settings.text)
             .or_else(|| contradiction(&found.known, replicas))
             .or(access.off)
             .or_else(|| data_loss_reason(workload, append_only || !is_redis).filter(|_| objective.is_none()));
@@ -280,7 +274,7 @@ impl Proposed {
         }
     }
 
-    fn postgres(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, found: &Found<'_>, stands_in: bool) {
+    fn postgres(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, found: &Found<'_>) {
         let access = Access::of(manifests, workload, 5432);
         let login = Login::of(manifests, workload, found.container);
         let is_replicated = patroni::decides(workload, found.container);
@@ -288,9 +282,9 @@ impl Proposed {
             true => patroni::endpoint(manifests, workload, found.container, access.port),
             false => Some(access.host).filter(|_| workload.replicas() == 1),
         };
-        let off = replaced(found.container)
-            .filter(|_| stands_in)
-            .or_else(|| endpoint.is_none().then(|| "cannot determine which member is the primary".to_owned()))
+        let off = endpoint
+            .is_none()
+            .then(|| "cannot determine which member is the primary".to_owned())
             .or(access.off.filter(|_| !is_replicated))
             .or_else(|| data_loss_reason(workload, true).filter(|_| !is_replicated))
             .or_else(|| login.as_ref().err().cloned());

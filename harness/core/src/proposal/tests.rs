@@ -3,9 +3,10 @@
 mod network;
 mod stores;
 
-use super::{Manifest, Source, default_contract, propose};
+use super::{Manifest, Source, add_stand_ins, default_contract, propose};
 use crate::Contract;
 use crate::contract::model::LoadRestrictor;
+use crate::contract::workload::ImageSource;
 use crate::remark::{ClassKind, JobSidecar, Remark};
 use serde_json::Value;
 
@@ -123,8 +124,6 @@ fn entries_match_the_manifests() {
     for line in [
         "  - {name: web, kind: Deployment, namespace: shop, labels: {app: web}, replicas: 3,",
         "ports: [{name: http, port: 3000}, {name: port-3001, port: 3001}, {name: port-3002, port: 3002}]",
-        "- {name: \"example.com:5000/shop/web\", runs: {listener: [3000, 3001, 3002]}}",
-        "- {name: \"example.com:5000/shop/migrate\", runs: {listener: []}}",
         "- {name: web-token, namespace: shop, values: {token: {random-hex: 32}}}",
         "\"bus-0.bus.shop.svc:4222\"",
         "# ServiceAccount shop/web is used by Deployment web in deploy/all.yaml and not in the manifests",
@@ -306,8 +305,7 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
     let run = default_contract(SOURCE, &manifests, true).unwrap();
     assert!(run.contract.promises.is_empty());
     assert_eq!(run.contract.workloads.len(), 3);
-    let images: Vec<&str> = run.contract.images.iter().map(|image| image.name.value.as_str()).collect();
-    assert_eq!(images, ["example.com:5000/shop/migrate", "example.com:5000/shop/web"]);
+    assert!(run.contract.images.is_empty());
     assert_eq!(run.objects.len(), manifests.len() - 1);
     assert_eq!(
         run.remarks,
@@ -319,7 +317,25 @@ fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
             Remark::NeedsContract { headless: vec!["bus".into()], without_volume: vec![] },
         ]
     );
-    assert!(default_contract(SOURCE, &manifests, false).unwrap().contract.images.is_empty());
+}
+
+/// The default contract with stand-ins for all images, and what they hide.
+fn with_stand_ins(text: &str) -> (Contract, Option<Remark>) {
+    let manifests = manifests(text);
+    let known = crate::manifests::Manifests::of(&manifests);
+    let names =
+        known.workloads.iter().flat_map(|it| it.all_containers()).filter_map(|it| it["image"].as_str()).collect();
+    let mut run = default_contract(SOURCE, &manifests, true).unwrap();
+    let remark = add_stand_ins(&mut run.contract, &run.objects, &names);
+    (run.contract, remark)
+}
+
+#[test]
+fn a_stand_in_listens_on_every_port_of_an_image_that_has_no_packaged_program() {
+    let images: Vec<_> = with_stand_ins(SHOP).0.images.into_iter().map(|it| (it.name.value, it.runs)).collect();
+    let listener =
+        |name, ports: &[u16]| (format!("example.com:5000/shop/{name}"), ImageSource::Listener(ports.to_vec()));
+    assert_eq!(images, [listener("migrate", &[]), listener("web", &[3000, 3001, 3002])]);
 }
 
 #[test]
@@ -375,7 +391,7 @@ spec:
 }
 
 #[test]
-fn missing_storage_class_is_created_on_a_stand_in_cluster() {
+fn missing_storage_class_is_created_on_a_simulated_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
     let run = default_contract(SOURCE, &manifests(text), true).unwrap();
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
@@ -411,8 +427,8 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
             "{pod}\n---\n{{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {{name: {name}}}, handler: h}}"
         )
     };
-    let made = |text: &str, stands_in| {
-        let run = default_contract(SOURCE, &manifests(text), stands_in).unwrap();
+    let made = |text: &str, is_simulated| {
+        let run = default_contract(SOURCE, &manifests(text), is_simulated).unwrap();
         run.remarks.contains(&Remark::ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] })
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
@@ -459,7 +475,6 @@ spec:
           livenessProbe: {exec: {command: [check]}}
           lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
 "#;
-    let remarks = |stands_in| default_contract(SOURCE, &manifests(text), stands_in).unwrap().remarks;
     let hidden = Remark::HiddenByStandIns {
         jobs: vec![],
         with_exec_probes: vec!["web".into()],
@@ -467,8 +482,7 @@ spec:
         without_pre_stop: vec![],
         sidecars: vec![],
     };
-    assert_eq!(remarks(true), [hidden]);
-    assert!(remarks(false).is_empty());
+    assert_eq!(with_stand_ins(text).1, Some(hidden));
 }
 
 #[test]
@@ -485,7 +499,7 @@ fn hooks_dropped_by_stand_ins_are_reported() {
             "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{selector: {{matchLabels: {{a: w}}}}, template: \
              {{metadata: {{labels: {{a: w}}}}, spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
-        let remarks = default_contract(SOURCE, &manifests(&text), true).unwrap().remarks;
+        let remarks = with_stand_ins(&text).1;
         let is_it = |it: &Remark| matches!(it, Remark::HiddenByStandIns { with_hooks, .. } if *with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_it), is_reported, "{hooks}: {remarks:?}");
     }
@@ -498,7 +512,7 @@ fn server_sidecar_in_a_job_is_reported() {
         let spec = format!("{{restartPolicy: Never, containers: [{work}{beside}]}}");
         let job =
             "{apiVersion: batch/v1, kind: Job, metadata: {name: report, namespace: shop}, spec: {template: {spec: ";
-        default_contract(SOURCE, &manifests(&format!("{job}{spec}}}}}}}")), true).unwrap().remarks
+        with_stand_ins(&format!("{job}{spec}}}}}}}")).1
     };
     for (beside, is_reported) in [
         ("", false),

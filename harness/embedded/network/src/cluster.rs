@@ -23,6 +23,7 @@ use crate::address::{
     CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, SERVICE_NETWORK,
     SERVICE_PREFIX, pod_mac,
 };
+use crate::egress::{self, AllowedHost, Egress};
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
 use crate::ipam::Pool;
@@ -85,6 +86,7 @@ struct Shared {
     met: MetDelays,
     late_updates: LateUpdates,
     dns_cache: dns::Cache,
+    egress: Egress,
 }
 
 #[derive(Default)]
@@ -114,6 +116,7 @@ impl ClusterNetwork {
                 met: MetDelays::default(),
                 late_updates: LateUpdates::default(),
                 dns_cache: dns::Cache::default(),
+                egress: Egress::default(),
             }),
         };
         if let Err(error) = network.first_rules().await {
@@ -236,6 +239,21 @@ impl ClusterNetwork {
         &self.shared.met
     }
 
+    /// Lets pods reach a port of a host outside of the cluster, for as long as this process runs.
+    pub async fn allow_host(&self, allowed: &AllowedHost) -> Result<()> {
+        let (address, is_new) = self.shared.egress.allow(&allowed.host);
+        if is_new {
+            self.shared.socket.lock().add_address(LOOPBACK, address)?;
+        }
+        let listener = self.listen(SocketAddr::from((address, allowed.port))).await?;
+        tokio::spawn(egress::relay(listener, allowed.target.clone()));
+        Ok(())
+    }
+
+    pub fn egress(&self) -> &Egress {
+        &self.shared.egress
+    }
+
     /// Makes DNS forget its cached answers.
     pub fn flush_dns_cache(&self) {
         self.shared.dns_cache.flush();
@@ -273,6 +291,7 @@ impl ClusterNetwork {
         let at = SocketAddr::from((DNS_SERVER, dns::server::PORT));
         let answers =
             dns::Answers::new(api.clone(), self.shared.dns_cache.clone(), delays.dns_cache, self.met_delays().clone());
+        let answers = answers.with_egress(self.egress().clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
         let services =

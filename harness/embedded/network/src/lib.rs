@@ -13,13 +13,14 @@
 //! - [`policies`]: NetworkPolicies compiled to nftables
 //! - [`faults`]: cuts, packet loss, delays and rate limits
 //! - [`dns`]: the `cluster.local` zone
-//! - [`outside`]: simulated hosts outside the cluster
+//! - [`outside`]: simulated hosts outside the cluster; [`egress`]: real ones
 //! - [`sweep`]: removes what a dead process left
 //! - [`netns`], [`netlink`], [`nft`]: the system calls
 
 pub mod address;
 pub mod cluster;
 pub mod dns;
+pub mod egress;
 mod error;
 pub mod faults;
 pub mod ipam;

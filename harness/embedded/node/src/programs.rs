@@ -15,3 +15,10 @@ pub fn search_path() -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).chain(SYSTEM_DIRECTORIES.map(PathBuf::from)).collect()
 }
+
+/// Whether a program is available to the containers of recipes. They see this machine's `/usr`, whatever its `PATH` is.
+pub(crate) fn is_installed(program: &str) -> bool {
+    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
+        .iter()
+        .any(|folder| PathBuf::from(folder).join(program).is_file())
+}

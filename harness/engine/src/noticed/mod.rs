@@ -18,6 +18,7 @@ use crate::context::ScenarioContext;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::finding::NotObserved;
 use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, expectation, names};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
@@ -57,8 +58,11 @@ impl ScenarioContext {
             (names::ENOUGH_MEMORY, expectation::HAS_MEMORY, !self.workloads.iter().any(lacks_memory)),
             (names::NO_REPEATED_WARNINGS, expectation::NO_WARNING_EVENTS, self.repeated_warnings(&snapshot).is_empty()),
         ] {
-            if holds {
-                self.record(self.check(name, expected.id).when(Situation::NoFault).held(Finding::AsExpected));
+            let check = self.check(name, expected.id).when(Situation::NoFault);
+            if name == names::ENOUGH_MEMORY && !self.cluster().enforces_limits() {
+                self.record(check.not_judged(Finding::not_observed(NotObserved::LimitsNotEnforced)));
+            } else if holds {
+                self.record(check.held(Finding::AsExpected));
             }
         }
     }

@@ -290,6 +290,9 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         for (image, runs) in header.stand_ins.iter().filter(|_| run.has_cluster()) {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
+        for (image, supply) in run.images() {
+            fact(image, supply);
+        }
         if !header.unconfirmed().is_empty() {
             fact("unconfirmed", format!("{}: these affect no verdict", header.unconfirmed().join(", ")));
         }

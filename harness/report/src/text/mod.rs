@@ -42,6 +42,7 @@ pub mod relabeling;
 pub mod remark;
 pub mod startup;
 pub mod summary;
+pub mod supply;
 pub mod verdict;
 pub mod volume;
 pub mod words;

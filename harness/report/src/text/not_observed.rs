@@ -78,6 +78,7 @@ pub fn not_observed(reason: &NotObserved) -> String {
             );
         }
         NotObserved::NoNodeToDrain => "no node that may be drained runs pods of the deployment",
+        NotObserved::LimitsNotEnforced => "memory limits are not enforced: the cluster has no writable cgroup",
         NotObserved::NodesStay => "nodes of this cluster cannot be stopped",
         NotObserved::NoCpuUsage { message } => return format!("CPU usage is not known: {message}"),
         NotObserved::NoOtherRelease => "there is no other release of the images that run on this cluster",

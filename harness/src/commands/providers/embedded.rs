@@ -1,4 +1,4 @@
-//! Embedded clusters: this machine must have the programs of the system.
+//! Embedded clusters: the images of the system are fetched first, and this machine must have the programs for the others.
 
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;
@@ -7,7 +7,7 @@ use gauntlet_cluster::{Provider, host};
 use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
-use gauntlet_provider_embedded::Embedded;
+use gauntlet_provider_embedded::{Embedded, Policy, Wanted};
 
 #[async_trait]
 impl CommandLineProvider for Embedded {
@@ -19,8 +19,23 @@ impl CommandLineProvider for Embedded {
             return Ok(());
         }
         let tools: Vec<Tool> = on_cluster.iter().flat_map(|scenario| scenario.tools()).copied().collect();
-        host::ensure(&run.system.contract, &rendered.objects, &tools, run.arguments.no_install).await?;
-        self.check().await
+        let (arguments, contract) = (run.arguments, &run.system.contract);
+        let settings = arguments.images.settings(contract.packaged_programs && arguments.image.is_empty())?;
+        let can_pull = settings.policy != Policy::Never;
+        host::ensure_cluster(arguments.no_install).await?;
+        self.check().await?;
+        let (mut wanted, mut objects) = (Wanted::default(), Vec::new());
+        for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
+            let adapted = self.adapt(system.render().await?.objects.clone(), &system.contract.images);
+            wanted.add(&adapted, &system.contract.images);
+            objects.extend(adapted);
+        }
+        let real = self.pull(wanted, settings).await?;
+        match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
+            // The tools of scenarios have images too.
+            Err(_) if can_pull => host::ensure(contract, &objects, &[], &real, arguments.no_install).await,
+            ensured => ensured,
+        }
     }
 
     /// Cleans clusters of kind too, since both live on this machine.

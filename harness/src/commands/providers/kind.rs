@@ -71,7 +71,8 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
         return Err(Error::input("--nodes has no effect: the file of --kind-config lists the nodes")
             .hint("leave it out, or change that file"));
     }
-    let mut kind = Kind::new(default_state_dir(), topology, agent, arguments.image_archive.clone());
+    let archives = details.images.map(|images| images.image_archive.clone()).unwrap_or_default();
+    let mut kind = Kind::new(default_state_dir(), topology, agent, archives);
     if let Some(within) = arguments.ready_within {
         kind.ready_within = within.0;
     }

@@ -8,7 +8,7 @@ mod orphans;
 
 pub use kind::from_arguments as kind;
 
-use crate::cli::{ClusterArgs, KindArgs, RunArgs};
+use crate::cli::{ClusterArgs, ImageArgs, KindArgs, RunArgs};
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_core::{Error, suggest};
@@ -57,6 +57,9 @@ pub struct Details<'a> {
     pub dns_ttl: Option<u32>,
     /// The number of worker nodes.
     pub nodes: Option<u8>,
+    pub images: Option<&'a ImageArgs>,
+    /// Listeners run for the images that an embedded cluster cannot have.
+    pub stand_ins: bool,
 }
 
 const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
@@ -79,6 +82,7 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
             host_access: details.host_access,
             ideal: details.ideal,
             dns_ttl: details.dns_ttl,
+            allowed_hosts: details.images.map(|images| images.allow_host.clone()).unwrap_or_default(),
             ..Embedded::default()
         }),
     })
@@ -88,7 +92,9 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
 fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), Error> {
     let none = KindArgs::default();
     let kind = details.kind.unwrap_or(&none);
-    let options: [(&str, bool, &[&str]); 14] = [
+    let no_images = ImageArgs::default();
+    let images = details.images.unwrap_or(&no_images);
+    let options: [(&str, bool, &[&str]); 20] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
         ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
@@ -100,7 +106,13 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
         ("--kind-config", kind.kind_config.is_some(), &["kind"]),
         ("--kubernetes", kind.kubernetes.is_some(), &["kind"]),
         ("--node-image", kind.node_image.is_some(), &["kind"]),
-        ("--image-archive", !kind.image_archive.is_empty(), &["kind"]),
+        ("--image-archive", !images.image_archive.is_empty(), &["embedded", "kind"]),
+        ("--pull", images.pull.is_some(), &["embedded"]),
+        ("--registry-mirror", !images.registry_mirror.is_empty(), &["embedded"]),
+        ("--registry-ca", !images.registry_ca.is_empty(), &["embedded"]),
+        ("--insecure-registry", !images.insecure_registry.is_empty(), &["embedded"]),
+        ("--allow-host", !images.allow_host.is_empty(), &["embedded"]),
+        ("--stand-ins", details.stand_ins, &["embedded"]),
         ("--agent-base", kind.agent_base.is_some(), &["kind"]),
         ("--ready-within", kind.ready_within.is_some(), &["kind"]),
     ];

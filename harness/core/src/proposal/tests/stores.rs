@@ -40,7 +40,7 @@ fn a_store_that_clients_cannot_use_as_it_is_stays_a_comment() {
         ("redis:7", 6, cluster, None),
         ("redis:7", 6, locked, Some("its settings have requirepass")),
         ("redis:7", 4, cluster, Some("4 members are not three or more primaries with 1 replicas each")),
-        ("bitnami/redis:7", 6, cluster, Some("a stand-in runs in place of bitnami/redis:7")),
+        ("bitnami/redis:7", 6, cluster, None),
         ("redis:7", 3, "[]", Some("cannot determine which member is the primary")),
     ] {
         let (text, contract) = proposed(&store("db", image, replicas, args, ""));
@@ -235,7 +235,7 @@ fn an_applications_own_cache_is_no_store_unless_a_service_reaches_it() {
 fn plain_stores_are_probed_with_their_own_protocol() {
     let asked = |image: &str, args: &str, port: u16| {
         let text = store("db", image, 1, args, "").replace("port: 6379", &format!("port: {port}"));
-        let contract = default_contract(SOURCE, &manifests(&text), true).unwrap().contract;
+        let contract = super::with_stand_ins(&text).0;
         contract.endpoints.first().map(|endpoint| endpoint.url.as_ref().unwrap().value.clone())
     };
     assert_eq!(asked("redis:7", "[]", 6379).as_deref(), Some("redis://db.db.svc:6379"));

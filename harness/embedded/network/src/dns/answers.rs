@@ -6,14 +6,15 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use embedded_apimachinery::Api;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::object::{self, Object, bool_at, str_at};
-use embedded_apimachinery::resource::PODS;
+use embedded_apimachinery::resource::{NAMESPACES, PODS};
+use embedded_apimachinery::{Api, ApiExt};
 use hickory_server::proto::rr::RecordType;
 use parking_lot::Mutex;
 
-use super::zone::{self, Answer};
+use super::zone::{self, Answer, Data, Record};
+use crate::egress::Egress;
 
 /// The maximum number of entries, as in CoreDNS.
 const CAPACITY: usize = 9984;
@@ -29,6 +30,7 @@ pub struct Answers {
     /// Records the pods that get a stale answer.
     met: MetDelays,
     cache: Cache,
+    egress: Egress,
 }
 
 /// The cached answers. Cheap to clone: clones share the same data.
@@ -51,12 +53,19 @@ struct Kept {
 
 impl Answers {
     pub fn new(api: Arc<dyn Api>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
-        Self { api, lasts, met, cache }
+        Self { api, lasts, met, cache, egress: Egress::default() }
+    }
+
+    /// Lets it answer for allowed hosts outside of the cluster, and record the others.
+    #[must_use]
+    pub fn with_egress(self, egress: Egress) -> Self {
+        Self { egress, ..self }
     }
 
     /// The answer to a client at this address, and its TTL.
     pub fn give(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
-        let right = zone::resolve(self.api.as_ref(), name, kind);
+        let mut right = zone::resolve(self.api.as_ref(), name, kind);
+        self.look_outside(client, name, kind, &mut right);
         if self.lasts.is_zero() {
             return (right, TTL);
         }
@@ -85,16 +94,44 @@ impl Answers {
         (right.clone(), Duration::ZERO)
     }
 
+    /// Completes an answer whose name, or the target of its last alias, is outside of the cluster.
+    fn look_outside(&self, client: IpAddr, name: &str, kind: RecordType, answer: &mut Answer) {
+        let name = match answer.answers.last().map(|record| &record.data) {
+            Some(Data::Cname(target)) => target.to_lowercase(),
+            None if !answer.exists => name.to_owned(),
+            _ => return,
+        };
+        if let Some(address) = self.egress.address(&name) {
+            answer.exists = true;
+            answer.answers.extend((kind == RecordType::A).then_some(Record { name, data: Data::A(address) }));
+        } else if self.is_outside(&name)
+            && let Some(pod) = self.pod_at(client)
+        {
+            self.egress.note_missed(object::namespace(&pod), object::name(&pod), &name);
+        }
+    }
+
+    /// A resolver also tries the short forms of a Service's name as they are, such as `db` and `db.shop`.
+    fn is_outside(&self, name: &str) -> bool {
+        let Some((_, last)) = name.rsplit_once('.') else { return false };
+        !["local", "svc", "arpa"].contains(&last)
+            && !name.contains(".svc.")
+            && self.api.find(&NAMESPACES, "", last).is_none()
+    }
+
     fn note(&self, client: IpAddr, name: &str, age: Duration) {
+        if let Some(pod) = self.pod_at(client) {
+            self.met.note(object::namespace(&pod), object::name(&pod), Delay::new(DelayKind::DnsCache, name, age));
+        }
+    }
+
+    fn pod_at(&self, client: IpAddr) -> Option<Object> {
         let (address, (pods, _)) = (client.to_string(), self.api.list(&PODS, None));
         let has_ended = |pod: &Object| matches!(str_at(pod, "/status/phase"), "Succeeded" | "Failed");
-        let is_it = |pod: &&Object| {
+        let is_it = |pod: &Object| {
             str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
         };
-        if let Some(pod) = pods.iter().find(is_it) {
-            let delay = Delay::new(DelayKind::DnsCache, name, age);
-            self.met.note(object::namespace(pod), object::name(pod), delay);
-        }
+        pods.into_iter().find(is_it)
     }
 }
 

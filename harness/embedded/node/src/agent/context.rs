@@ -33,7 +33,7 @@ pub struct Machine {
     pub api: Arc<dyn Api>,
     pub runtime: Arc<dyn ContainerRuntime>,
     pub network: Arc<dyn PodNetwork>,
-    pub catalogue: Catalogue,
+    pub catalogue: Arc<Catalogue>,
     pub issue_token: Box<IssueToken>,
     /// Pods' files: volumes, logs, termination messages.
     pub directory: PathBuf,

@@ -1,26 +1,61 @@
 //! Images: found in the catalogue or not, with the events and waiting states of a pull.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use embedded_apimachinery::delays::{Delay, DelayKind};
-use embedded_apimachinery::object;
+use embedded_apimachinery::resource::SECRETS;
+use embedded_apimachinery::{ApiExt, object};
 use serde_json::Value;
 
 use super::context::Node;
 use super::launch::NotStarted;
 use super::slot::Slot;
-use crate::image::ImageRecipe;
+use crate::image::{ImageSpec, Lookup};
 
-/// When the pull of a container's image will finish; `None` if the image is present or will never be pulled.
+/// How often a container that waits for a download looks whether it has ended.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// Has a container's image pulled if it is not there. Returns when to look again, while that is under way.
+pub fn downloading(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
+    let image = object::str_at(container, "/image");
+    if mistake(image).is_some()
+        || !matches!(node.machine.catalogue.ask(image, || pull_secrets(node, pod)), Lookup::Pulling)
+    {
+        return None;
+    }
+    note_pulling(node, pod, image, slot, now);
+    Some(now + LOOK_EVERY)
+}
+
+fn note_pulling(node: &Node, pod: &Value, image: &str, slot: &mut Slot, now: Instant) {
+    if slot.pulls_since.is_none() {
+        slot.pulls_since = Some(now);
+        node.event("Normal", pod, &slot.name, "Pulling", format!("Pulling image \"{image}\""));
+    }
+}
+
+/// The contents of a pod's `imagePullSecrets`. Like a kubelet, it goes on without one that is absent or invalid.
+fn pull_secrets(node: &Node, pod: &Value) -> Vec<String> {
+    let content = |reference: &Value| {
+        let secret = node.machine.api.find(&SECRETS, object::namespace(pod), object::str_at(reference, "/name"))?;
+        let encoded = [".dockerconfigjson", ".dockercfg"].iter().find_map(|key| secret["data"][key].as_str())?;
+        String::from_utf8(BASE64.decode(encoded).ok()?).ok()
+    };
+    object::list_at(pod, "/spec/imagePullSecrets").iter().filter_map(content).collect()
+}
+
+/// When the simulated pull of a container's image will finish; `None` if the image is present or will never be pulled.
 pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
     let image = object::str_at(container, "/image");
     let is_pulled = object::str_at(container, "/imagePullPolicy") != "Never";
     let recipe = node.machine.catalogue.find(image).filter(|recipe| is_pulled && !recipe.is_on_nodes);
     let there =
         recipe.filter(|_| mistake(image).is_none()).and_then(|_| node.machine.pulls.ask(&node.name, image, now));
-    if there.is_some() && slot.pulls_since.is_none() {
-        slot.pulls_since = Some(now);
-        node.event("Normal", pod, &slot.name, "Pulling", format!("Pulling image \"{image}\""));
+    if there.is_some() {
+        note_pulling(node, pod, image, slot, now);
     }
     there
 }
@@ -35,13 +70,8 @@ fn pulled(node: &Node, pod: &Value, image: &str, took: Duration) -> String {
     )
 }
 
-/// The recipe of a container's image, or the container's waiting reason. Records the events of a pull.
-pub fn pull<'a>(
-    node: &'a Node,
-    pod: &Value,
-    container: &Value,
-    slot: &mut Slot,
-) -> Result<&'a ImageRecipe, NotStarted> {
+/// A container's image, or the container's waiting reason. Records the events of a pull.
+pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Result<Arc<ImageSpec>, NotStarted> {
     let image = object::str_at(container, "/image");
     let policy = object::str_at(container, "/imagePullPolicy");
     let event = |kind, reason, message| node.event(kind, pod, &slot.name, reason, message);
@@ -52,8 +82,8 @@ pub fn pull<'a>(
         event("Warning", "Failed", "Error: InvalidImageName".into());
         return Err(NotStarted { reason: "InvalidImageName", message });
     }
-    if let Some(recipe) = node.machine.catalogue.find(image) {
-        let waited = slot.pulls_since.take();
+    let (lookup, waited) = (node.machine.catalogue.ask(image, || pull_secrets(node, pod)), slot.pulls_since.take());
+    if let Lookup::Found(found) = lookup {
         if policy == "Always" && waited.is_none() {
             event("Normal", "Pulling", format!("Pulling image \"{image}\""));
         }
@@ -67,7 +97,7 @@ pub fn pull<'a>(
             }
         };
         event("Normal", "Pulled", pulled);
-        return Ok(recipe);
+        return Ok(found);
     }
     if policy == "Never" {
         let message = format!("Container image \"{image}\" is not present with pull policy of Never");
@@ -75,8 +105,12 @@ pub fn pull<'a>(
         event("Warning", "Failed", "Error: ErrImageNeverPull".into());
         return Err(NotStarted { reason: "ErrImageNeverPull", message });
     }
-    let missing = format!("no such image on this machine: \"{image}\" is not in the catalogue");
-    event("Normal", "Pulling", format!("Pulling image \"{image}\""));
+    let Lookup::Failed { message: missing, .. } = lookup else {
+        return Err(NotStarted { reason: "ContainerCreating", message: "the image is being pulled again".to_owned() });
+    };
+    if waited.is_none() {
+        event("Normal", "Pulling", format!("Pulling image \"{image}\""));
+    }
     event("Warning", "Failed", format!("Failed to pull image \"{image}\": {missing}"));
     event("Warning", "Failed", "Error: ErrImagePull".into());
     let now = Instant::now();

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -18,8 +18,11 @@ use super::network::Attachment;
 use super::slot::{Running, Slot, State, Terminated};
 use super::volumes::Volumes;
 use super::{env, ids, mounts, security};
-use crate::image::{ImageRecipe, busybox};
-use crate::runtime::{ContainerConfig, Interaction, Limits, Mount, MountKind, Processes, RuntimeError, SyncObserver};
+use crate::image::{Accounts, ImageSpec, busybox};
+use crate::programs::is_installed;
+use crate::runtime::{
+    ContainerConfig, Interaction, Limits, Mount, MountKind, Processes, Root, RuntimeError, SyncObserver,
+};
 
 /// A pod's sandbox: its network and volumes.
 pub struct Sandbox {
@@ -50,16 +53,16 @@ pub async fn start(
     node: &Node,
     pod: &Value,
     container: &Value,
-    recipe: &ImageRecipe,
+    image: &ImageSpec,
     sandbox: &Sandbox,
     target: Option<i32>,
     slot: &mut Slot,
 ) -> Result<(), NotStarted> {
-    if let Some(program) = recipe.requires.iter().find(|program| !is_installed(program)) {
+    if let Some(program) = image.requires.iter().find(|program| !is_installed(program)) {
         let message = format!("{program} is not installed on this machine");
         return Err(NotStarted { reason: "CreateContainerError", message });
     }
-    let config = assemble(node, pod, container, recipe, sandbox, target, slot).map_err(config_error)?;
+    let config = assemble(node, pod, container, image, sandbox, target, slot).map_err(config_error)?;
     let started = match node.machine.runtime.start(&config).await {
         Err(error @ RuntimeError::Io { .. }) => {
             return Err(NotStarted { reason: "CreateContainerError", message: error.to_string() });
@@ -71,7 +74,9 @@ pub async fn start(
         slot.last = Some(ended);
     }
     slot.container_id = format!("containerd://{}", hash(&config.id));
-    slot.image_id = format!("sha256:{}", hash(object::str_at(container, "/image")));
+    let made_up = || format!("sha256:{}", hash(object::str_at(container, "/image")));
+    slot.image_id = image.real.as_ref().map_or_else(made_up, |real| real.digest.clone());
+    slot.stop_signal = image.stop_signal();
     slot.user = Some(config.user.clone());
     slot.state = match started {
         Ok(started) => {
@@ -105,24 +110,32 @@ fn assemble(
     node: &Node,
     pod: &Value,
     container: &Value,
-    recipe: &ImageRecipe,
+    image: &ImageSpec,
     sandbox: &Sandbox,
     target: Option<i32>,
     slot: &Slot,
 ) -> Result<ContainerConfig, String> {
     let lookup = NamespaceLookup { api: node.machine.api.as_ref(), namespace: object::namespace(pod) };
     let variables = env::resolve(pod, container, &sandbox.facts, &lookup)?;
-    let user = ids::check(security::user(pod, container, &recipe.user, security::primary_gid)?)?;
+    let accounts = image.real.as_ref().map_or_else(Accounts::of_machine, |real| real.accounts.clone());
+    let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;
+    // As containerd does since CVE-2023-25173.
+    if image.real.is_some() && !user.additional_gids.contains(&user.gid) {
+        user.additional_gids.insert(0, user.gid);
+    }
     let known = |name: &str| variables.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.clone());
-    let args = arguments(container, recipe, known);
-    let mounts = all_mounts(node, pod, container, recipe, sandbox, slot, known)?;
+    let args = arguments(container, image, known);
+    if args.is_empty() {
+        return Err("failed to generate spec: no command specified".to_owned());
+    }
+    let mounts = all_mounts(node, pod, container, image, sandbox, slot, known)?;
     let hostname = match object::bool_at(pod, "/spec/hostNetwork") {
         true => node.name.clone(),
         false => mounts::hostname(pod),
     };
-    let mut environment = recipe.env.clone();
-    environment.push(("HOSTNAME".into(), hostname.clone()));
-    environment.push(("HOME".into(), if user.uid == 0 { "/root" } else { "/" }.into()));
+    let home = accounts.user(&user.uid.to_string()).map_or("/", |account| account.home);
+    let mut environment = vec![("HOME".to_owned(), home.to_owned()), ("HOSTNAME".to_owned(), hostname.clone())];
+    environment.extend(image.env.iter().cloned());
     if object::bool_at(container, "/tty") {
         environment.push(("TERM".into(), "xterm".into()));
     }
@@ -135,10 +148,13 @@ fn assemble(
         args,
         env: environment,
         working_dir: match object::str_at(container, "/workingDir") {
-            "" if recipe.working_dir.as_os_str().is_empty() => "/".into(),
-            "" => recipe.working_dir.clone(),
+            "" => Path::new("/").join(&image.working_dir).components().collect(),
             directory => directory.into(),
         },
+        root: image
+            .real
+            .as_ref()
+            .map_or(Root::Machine, |real| Root::Layers { layers: real.layers.clone(), volumes: real.volumes.clone() }),
         user,
         hostname,
         netns: sandbox.attachment.netns.clone(),
@@ -173,14 +189,14 @@ fn needs_syncs(container: &Value, volumes: &Volumes) -> bool {
 }
 
 /// `command` replaces the entrypoint and with it the image's arguments; `args` replaces the arguments.
-fn arguments(container: &Value, recipe: &ImageRecipe, known: impl Fn(&str) -> Option<String> + Copy) -> Vec<String> {
+fn arguments(container: &Value, image: &ImageSpec, known: impl Fn(&str) -> Option<String> + Copy) -> Vec<String> {
     let list = |pointer: &str| -> Vec<String> {
         let texts = object::list_at(container, pointer).iter().filter_map(Value::as_str);
         texts.map(|text| env::expand(text, known)).collect()
     };
     let (command, args) = (list("/command"), list("/args"));
-    let tail = if args.is_empty() && command.is_empty() { recipe.cmd.clone() } else { args };
-    let head = if command.is_empty() { recipe.entrypoint.clone() } else { command };
+    let tail = if args.is_empty() && command.is_empty() { image.cmd.clone() } else { args };
+    let head = if command.is_empty() { image.entrypoint.clone() } else { command };
     head.into_iter().chain(tail).collect()
 }
 
@@ -188,7 +204,7 @@ fn all_mounts(
     node: &Node,
     pod: &Value,
     container: &Value,
-    recipe: &ImageRecipe,
+    image: &ImageSpec,
     sandbox: &Sandbox,
     slot: &Slot,
     known: impl Fn(&str) -> Option<String> + Copy,
@@ -196,7 +212,8 @@ fn all_mounts(
     let directory = node.directory_of(object::uid(pod));
     let may_set_node = security::is_privileged(container) && !node.machine.host_paths.are_of_machine();
     let mut all = Vec::new();
-    for recipe in [recipe, &busybox::additions(object::str_at(container, "/image"), may_set_node)] {
+    let additions = image.real.is_none().then(|| busybox::additions(object::str_at(container, "/image"), may_set_node));
+    for recipe in std::iter::once(image).chain(&additions) {
         let programs = mounts::of_image(&directory.join("programs"), recipe);
         all.extend(programs.map_err(|error| format!("writing the image's programs: {error}"))?);
     }
@@ -240,13 +257,6 @@ pub fn termination_path(node: &Node, pod_uid: &str, container: &str, run: u32) -
     node.directory_of(pod_uid).join("containers").join(container).join(run.to_string())
 }
 
-/// Whether a program is available to containers. They see this machine's `/usr`, whatever its `PATH` is.
-fn is_installed(program: &str) -> bool {
-    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
-        .iter()
-        .any(|d| PathBuf::from(d).join(program).is_file())
-}
-
 /// 64 hexadecimal digits, as digests and container ids have.
 fn hash(text: &str) -> String {
     use sha2::{Digest, Sha256};
@@ -260,15 +270,14 @@ mod tests {
 
     #[test]
     fn command_and_args_replace_what_the_image_says() {
-        let recipe =
-            ImageRecipe { entrypoint: vec!["entry".into()], cmd: vec!["default".into()], ..ImageRecipe::default() };
+        let image = ImageSpec { entrypoint: vec!["entry".into()], cmd: vec!["default".into()], ..ImageSpec::default() };
         for (container, expected) in [
             (json!({}), vec!["entry", "default"]),
             (json!({"args": ["$(A)"]}), vec!["entry", "1"]),
             (json!({"command": ["sh"]}), vec!["sh"]),
             (json!({"command": ["sh"], "args": ["-c"]}), vec!["sh", "-c"]),
         ] {
-            assert_eq!(arguments(&container, &recipe, |_| Some("1".into())), expected, "{container}");
+            assert_eq!(arguments(&container, &image, |_| Some("1".into())), expected, "{container}");
         }
     }
 }

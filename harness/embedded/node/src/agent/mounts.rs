@@ -10,7 +10,7 @@ use embedded_apimachinery::object;
 use serde_json::Value;
 
 use super::volumes::Volumes;
-use crate::image::ImageRecipe;
+use crate::image::ImageSpec;
 use crate::runtime::{Mount, MountKind};
 
 /// The cluster's name server.
@@ -45,7 +45,7 @@ pub fn of_volumes(container: &Value, volumes: &Volumes, expand: impl Fn(&str) ->
 }
 
 /// The files of an image's recipe; its scripts are written below `directory`.
-pub fn of_image(directory: &Path, recipe: &ImageRecipe) -> io::Result<Vec<Mount>> {
+pub fn of_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>> {
     let mount =
         |target: &Path, source| Mount { target: target.to_owned(), kind: MountKind::Bind { source }, read_only: true };
     let mut mounts: Vec<Mount> = recipe.files.iter().map(|file| mount(&file.container, file.host.clone())).collect();

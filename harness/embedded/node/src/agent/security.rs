@@ -3,25 +3,23 @@
 use embedded_apimachinery::object;
 use serde_json::Value;
 
-use crate::runtime::{Capabilities, User, is_everywhere};
+use crate::image::Accounts;
+use crate::runtime::{Capabilities, User};
 
-/// The identity of a container. The error is the text of `CreateContainerConfigError`.
+/// The identity of a container, as the kubelet and containerd choose it. The error is the text of
+/// `CreateContainerConfigError`.
 ///
-/// `image_user` is the image's `uid`, `uid:gid` or empty for root; `primary_gid` looks up a user's group in the image's
-/// `/etc/passwd`.
-pub fn user(
-    pod: &Value,
-    container: &Value,
-    image_user: &str,
-    primary_gid: impl Fn(u32) -> Option<u32>,
-) -> Result<User, String> {
-    let (image_uid, image_gid) = match image_user.split_once(':') {
-        Some((uid, gid)) => (uid.parse().unwrap_or(0), gid.parse().ok()),
-        None => (image_user.parse().unwrap_or(0), None),
-    };
-    let asked = setting(pod, container, "runAsUser").and_then(Value::as_u64).and_then(|uid| u32::try_from(uid).ok());
-    let uid = asked.unwrap_or(image_uid);
-    if uid == 0 && setting(pod, container, "runAsNonRoot").and_then(Value::as_bool) == Some(true) {
+/// `image_user` is the image's `user` or `user:group`, by name or number, or empty for root.
+pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Accounts) -> Result<User, String> {
+    let id = |name| setting(pod, container, name).and_then(Value::as_u64).and_then(|id| u32::try_from(id).ok());
+    let asked = id("runAsUser");
+    let named = asked.map_or_else(|| image_user.to_owned(), |uid| uid.to_string());
+    let (user, group) = named.split_once(':').map_or((named.as_str(), None), |(user, group)| (user, Some(group)));
+    let user = if user.is_empty() { "0" } else { user };
+    let (account, number) = (accounts.user(user), user.parse::<u32>().ok());
+    if number.is_none_or(|uid| uid == 0)
+        && setting(pod, container, "runAsNonRoot").and_then(Value::as_bool) == Some(true)
+    {
         let who = format!(
             "(pod: \"{}_{}({})\", container: {})",
             object::name(pod),
@@ -31,16 +29,24 @@ pub fn user(
         );
         return Err(match asked {
             Some(_) => format!("container's runAsUser breaks non-root policy {who}"),
+            None if number.is_none() => format!(
+                "container has runAsNonRoot and image has non-numeric user ({user}), cannot verify user is non-root {who}"
+            ),
             None => format!("container has runAsNonRoot and image will run as root {who}"),
         });
     }
-    let group = setting(pod, container, "runAsGroup").and_then(Value::as_u64).and_then(|gid| u32::try_from(gid).ok());
-    let of_image = if asked.is_none() { image_gid } else { None };
-    let gid = group.or(of_image).or_else(|| primary_gid(uid)).unwrap_or(0);
+    let uid =
+        number.or(account.map(|it| it.uid)).ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
+    let of_image =
+        group.map(|group| accounts.group(group).ok_or_else(|| format!("the image has no group {group} in /etc/group")));
+    let gid = id("runAsGroup").map(Ok).or(of_image).transpose()?.or(account.map(|it| it.gid)).unwrap_or(0);
     let supplemental = object::list_at(pod, "/spec/securityContext/supplementalGroups").iter();
     let all = supplemental.chain(pod.pointer("/spec/securityContext/fsGroup"));
     let mut additional_gids: Vec<u32> =
         all.filter_map(Value::as_u64).filter_map(|gid| u32::try_from(gid).ok()).collect();
+    if object::str_at(pod, "/spec/securityContext/supplementalGroupsPolicy") != "Strict" {
+        additional_gids.extend(account.iter().flat_map(|account| accounts.groups_of(account.name)));
+    }
     additional_gids.dedup();
     Ok(User { uid, gid, additional_gids })
 }
@@ -85,15 +91,6 @@ pub fn has_read_only_root(container: &Value) -> bool {
     object::bool_at(container, "/securityContext/readOnlyRootFilesystem")
 }
 
-/// The primary group of a user that all Debian images have. Other users and their groups differ between machines, and
-/// pods must not depend on that.
-pub fn primary_gid(uid: u32) -> Option<u32> {
-    if !is_everywhere(uid) {
-        return None;
-    }
-    nix::unistd::User::from_uid(uid.into()).ok().flatten().map(|user| user.gid.as_raw())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -107,17 +104,40 @@ mod tests {
     fn the_container_overrides_the_pod_which_overrides_the_image() {
         let container = json!({"name": "c", "securityContext": {"runAsUser": 5}});
         let context = json!({"runAsUser": 9, "runAsGroup": 8, "fsGroup": 7, "supplementalGroups": [6]});
-        let found = user(&pod(context), &container, "1:2", |_| None).unwrap();
+        let found = user(&pod(context), &container, "1:2", &Accounts::default()).unwrap();
         assert_eq!(found, User { uid: 5, gid: 8, additional_gids: vec![6, 7] });
-        let found = user(&pod(json!({})), &json!({"name": "c"}), "1:2", |_| Some(9)).unwrap();
+        let found = user(&pod(json!({})), &json!({"name": "c"}), "1:2", &Accounts::default()).unwrap();
         assert_eq!((found.uid, found.gid), (1, 2));
     }
 
     #[test]
     fn only_users_that_every_image_has_bring_a_group() {
-        assert_eq!(primary_gid(1), Some(1));
-        for uid in [100, 101, 999, 1000] {
-            assert_eq!(primary_gid(uid), None, "{uid}");
+        let machine = Accounts::of_machine();
+        assert_eq!(machine.user("1").map(|user| user.gid), Some(1));
+        for uid in ["100", "101", "999", "1000"] {
+            assert_eq!(machine.user(uid), None, "{uid}");
+        }
+    }
+
+    #[test]
+    fn names_are_looked_up_in_the_image() {
+        let accounts =
+            Accounts { passwd: "app:x:7:8::/:/bin/sh".into(), group: "mail:x:9:other,app\nweb:x:33:".into() };
+        for (context, image, expected) in [
+            (json!({}), "app", Ok((7, 8, vec![9]))),
+            (json!({}), "app:web", Ok((7, 33, vec![9]))),
+            (json!({}), "1000", Ok((1000, 0, vec![]))),
+            (json!({"runAsUser": 7, "supplementalGroupsPolicy": "Strict"}), "absent:web", Ok((7, 8, vec![]))),
+            (json!({}), "absent", Err("no user absent")),
+            (json!({}), "app:absent", Err("no group absent")),
+            (json!({"runAsNonRoot": true}), "app", Err("non-numeric user (app)")),
+        ] {
+            match (user(&pod(context), &json!({"name": "c"}), image, &accounts), expected) {
+                (Err(found), Err(expected)) => assert!(found.contains(expected), "{found}"),
+                (found, expected) => {
+                    assert_eq!(found.map(|it| (it.uid, it.gid, it.additional_gids)).ok(), expected.ok())
+                }
+            }
         }
     }
 
@@ -145,10 +165,11 @@ mod tests {
     #[test]
     fn root_is_refused_where_it_must_not_run() {
         let container = json!({"name": "c"});
-        let by_image = user(&pod(json!({"runAsNonRoot": true})), &container, "", |_| None).unwrap_err();
+        let by_image = user(&pod(json!({"runAsNonRoot": true})), &container, "", &Accounts::default()).unwrap_err();
         assert_eq!(by_image, "container has runAsNonRoot and image will run as root (pod: \"p_ns(u)\", container: c)");
-        let by_user = user(&pod(json!({"runAsNonRoot": true, "runAsUser": 0})), &container, "1", |_| None).unwrap_err();
+        let by_user = user(&pod(json!({"runAsNonRoot": true, "runAsUser": 0})), &container, "1", &Accounts::default())
+            .unwrap_err();
         assert_eq!(by_user, "container's runAsUser breaks non-root policy (pod: \"p_ns(u)\", container: c)");
-        assert!(user(&pod(json!({"runAsNonRoot": true})), &container, "65532", |_| None).is_ok());
+        assert!(user(&pod(json!({"runAsNonRoot": true})), &container, "65532", &Accounts::default()).is_ok());
     }
 }

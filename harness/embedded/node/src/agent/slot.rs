@@ -32,6 +32,8 @@ pub struct Slot {
     pub container_id: String,
     pub image_id: String,
     pub user: Option<User>,
+    /// The signal that asks the current run to stop.
+    pub stop_signal: i32,
     /// The readiness probe's result; without a probe, true as soon as the container has started.
     pub ready: bool,
     /// Whether the startup probe has succeeded; without one, whether the container runs.
@@ -86,6 +88,7 @@ impl Slot {
             container_id: String::new(),
             image_id: String::new(),
             user: None,
+            stop_signal: nix::libc::SIGTERM,
             ready: false,
             started: false,
             backoff: Backoff::default(),

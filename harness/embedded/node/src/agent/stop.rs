@@ -1,4 +1,4 @@
-//! Terminating containers: hooks, SIGTERM, and SIGKILL when the grace period is over.
+//! Terminating containers: hooks, the stop signal of the image, and SIGKILL when the grace period is over.
 
 use std::time::{Duration, Instant};
 
@@ -23,7 +23,8 @@ impl Worker {
     /// Terminates one container, with its `preStop` hook, in the background; its exit is reported like any other.
     /// `grace` is in seconds, by default the pod's.
     pub(super) fn stop_container(&self, name: &str, grace: Option<i64>) {
-        let Some(running) = self.slots.iter().find(|slot| slot.name == name).and_then(Slot::running).cloned() else {
+        let slot = self.slots.iter().find(|slot| slot.name == name);
+        let Some((running, signal)) = slot.and_then(|slot| Some((slot.running()?.clone(), slot.stop_signal))) else {
             return;
         };
         let of_pod = || object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30);
@@ -34,7 +35,7 @@ impl Worker {
             let mut exit = running.exit;
             let begun = Instant::now();
             let _ = tokio::time::timeout(grace, pre_stop).await;
-            let _ = runtime.signal(&running.id, nix::libc::SIGTERM).await;
+            let _ = runtime.signal(&running.id, signal).await;
             let left = grace.saturating_sub(begun.elapsed()).max(LEAST_GRACE.min(grace));
             if tokio::time::timeout(left, exit.wait_for(Option::is_some)).await.is_err() {
                 let _ = runtime.signal(&running.id, nix::libc::SIGKILL).await;
@@ -108,7 +109,7 @@ impl Worker {
                 () = &mut hooks, if !signalled => {
                     signalled = true;
                     least = Some((Instant::now() + LEAST_GRACE).min(begun + LEAST_GRACE.max(self.kill_time(begun) - begun)));
-                    self.signal(&left, nix::libc::SIGTERM).await;
+                    self.signal(&left, |slot| slot.stop_signal).await;
                 }
                 message = self.inbox.recv() => match message {
                     Some(message) => self.take_while_stopping(message).await,
@@ -120,7 +121,7 @@ impl Worker {
                     }
                 }
                 () = tokio::time::sleep_until(deadline.into()) => {
-                    self.signal(&left, nix::libc::SIGKILL).await;
+                    self.signal(&left, |_| nix::libc::SIGKILL).await;
                     self.await_exits(&left).await;
                     return;
                 }
@@ -150,9 +151,11 @@ impl Worker {
         }
     }
 
-    async fn signal(&self, names: &[String], signal: i32) {
-        for running in self.slots.iter().filter(|s| names.contains(&s.name)).filter_map(Slot::running) {
-            if let Err(error) = self.node.machine.runtime.signal(&running.id, signal).await {
+    async fn signal(&self, names: &[String], signal: fn(&Slot) -> i32) {
+        for slot in self.slots.iter().filter(|slot| names.contains(&slot.name)) {
+            if let Some(running) = slot.running()
+                && let Err(error) = self.node.machine.runtime.signal(&running.id, signal(slot)).await
+            {
                 tracing::warn!("pod {}: {error}", object::name(&self.pod));
             }
         }

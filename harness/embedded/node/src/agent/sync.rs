@@ -257,6 +257,9 @@ impl Worker {
             }
             return Some(now + remaining);
         }
+        if let Some(again) = images::downloading(&self.node, &pod, container, slot, now) {
+            return Some(again);
+        }
         match self.start(index, &pod, container).await {
             // The runtime refused it: that counts as a run that failed at once.
             Ok(()) if self.slots[index].running().is_none() => Some(Instant::now()),
@@ -283,13 +286,13 @@ impl Worker {
         let target = self.target_process(container)?;
         let slot = &mut self.slots[index];
         let Some(sandbox) = &self.sandbox else { return Ok(()) };
-        let recipe = images::pull(&self.node, pod, container, slot)?.clone();
+        let image = images::pull(&self.node, pod, container, slot)?;
         let previous = slot.ended().cloned();
         let runs_before = slot.restarts;
         if !slot.container_id.is_empty() {
             slot.restarts += 1;
         }
-        let started = launch::start(&self.node, pod, container, &recipe, sandbox, target, slot).await;
+        let started = launch::start(&self.node, pod, container, &image, sandbox, target, slot).await;
         if let Err(failure) = started {
             slot.restarts = runs_before;
             return Err(failure);

@@ -1,6 +1,6 @@
 //! The built-in image recipes.
 
-use super::{ImageRecipe, busybox};
+use super::{ImageSpec, busybox};
 
 pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -8,12 +8,12 @@ pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:/usr/lib/postgresql/16/bin:\
                              /usr/lib/postgresql/15/bin";
 
-pub fn recipes() -> Vec<ImageRecipe> {
-    let pause = ImageRecipe {
+pub fn recipes() -> Vec<ImageSpec> {
+    let pause = ImageSpec {
         entrypoint: script(include_str!("entrypoints/pause.sh"), "/pause"),
         ..image(&["registry.k8s.io/pause:*"])
     };
-    let redis = ImageRecipe {
+    let redis = ImageSpec {
         entrypoint: script(include_str!("entrypoints/redis.sh"), "docker-entrypoint.sh"),
         cmd: vec!["redis-server".into()],
         working_dir: "/data".into(),
@@ -28,13 +28,13 @@ pub fn recipes() -> Vec<ImageRecipe> {
         ],
         ..image(&["redis:*"])
     };
-    let nats = ImageRecipe {
+    let nats = ImageSpec {
         entrypoint: script(include_str!("entrypoints/nats.sh"), "docker-entrypoint.sh"),
         cmd: vec!["nats-server".into()],
         requires: vec!["nats-server".into()],
         ..image(&["nats:*"])
     };
-    let postgres = ImageRecipe {
+    let postgres = ImageSpec {
         entrypoint: script(include_str!("entrypoints/postgres.sh"), "docker-entrypoint.sh"),
         cmd: vec!["postgres".into()],
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
@@ -43,16 +43,14 @@ pub fn recipes() -> Vec<ImageRecipe> {
         ..image(&["postgres:*"])
     };
     // Only the nginx server: no controller handles Ingresses.
-    let nginx =
-        ImageRecipe { requires: vec!["nginx".into()], ..image(&["registry.k8s.io/ingress-nginx/controller:*"]) };
-    let prometheus = ImageRecipe { requires: vec!["prometheus".into()], ..image(&["quay.io/prometheus/prometheus:*"]) };
-    let alertmanager = ImageRecipe {
+    let nginx = tool("nginx", "registry.k8s.io/ingress-nginx/controller:*");
+    let prometheus = tool("prometheus", "quay.io/prometheus/prometheus:*");
+    let alertmanager = ImageSpec {
         entrypoint: vec!["prometheus-alertmanager".into()],
-        requires: vec!["prometheus-alertmanager".into()],
-        ..image(&["quay.io/prometheus/alertmanager:*"])
+        ..tool("prometheus-alertmanager", "quay.io/prometheus/alertmanager:*")
     };
-    let traefik = ImageRecipe { requires: vec!["traefik".into()], ..image(&["ghcr.io/traefik/traefik:*"]) };
-    let watching = ImageRecipe {
+    let traefik = tool("traefik", "ghcr.io/traefik/traefik:*");
+    let watching = ImageSpec {
         entrypoint: script(include_str!("entrypoints/prometheus.sh"), "/bin/prometheus"),
         cmd: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]
             .map(str::to_owned)
@@ -61,20 +59,19 @@ pub fn recipes() -> Vec<ImageRecipe> {
         requires: vec!["prometheus".into()],
         ..image(&["prom/prometheus:*"])
     };
-    let envoy = ImageRecipe {
+    let envoy = ImageSpec {
         entrypoint: script(include_str!("entrypoints/envoy.sh"), "docker-entrypoint.sh"),
         cmd: ["envoy", "-c", "/etc/envoy/envoy.yaml"].map(str::to_owned).to_vec(),
-        requires: vec!["envoy".into()],
-        ..image(&["envoyproxy/envoy:*"])
+        ..tool("envoy", "envoyproxy/envoy:*")
     };
-    let exporter = ImageRecipe {
+    let exporter = ImageSpec {
         entrypoint: vec!["prometheus-redis-exporter".into()],
         user: "59000:59000".into(),
         requires: vec!["prometheus-redis-exporter".into()],
         scripts: vec![("/redis_exporter".into(), "#!/bin/sh\nexec prometheus-redis-exporter \"$@\"\n".into())],
         ..image(&["oliver006/redis_exporter:*"])
     };
-    let shell = ImageRecipe { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
+    let shell = ImageSpec { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
     let monitoring = [prometheus, watching, alertmanager, exporter];
     [pause, redis, nats, postgres, nginx, traefik, envoy, shell, busybox::recipe()]
         .into_iter()
@@ -82,12 +79,16 @@ pub fn recipes() -> Vec<ImageRecipe> {
         .collect()
 }
 
-pub(super) fn image(names: &[&str]) -> ImageRecipe {
-    ImageRecipe {
+fn tool(program: &str, name: &str) -> ImageSpec {
+    ImageSpec { requires: vec![program.to_owned()], is_tool: true, ..image(&[name]) }
+}
+
+pub(super) fn image(names: &[&str]) -> ImageSpec {
+    ImageSpec {
         images: names.iter().map(|name| (*name).to_owned()).collect(),
         env: vec![("PATH".into(), PATH.into())],
         working_dir: "/".into(),
-        ..ImageRecipe::default()
+        ..ImageSpec::default()
     }
 }
 

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use super::builtin::{PATH, image};
-use super::{ImageRecipe, RecipeFile, normalise};
+use super::{ImageSpec, RecipeFile, normalise};
 
 /// Container directory for BusyBox commands whose Debian namesakes take different options.
 const REPLACEMENTS: &str = "/busybox";
@@ -33,8 +33,8 @@ static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
     String::from_utf8_lossy(&listed).lines().map(str::to_owned).collect()
 });
 
-pub(super) fn recipe() -> ImageRecipe {
-    ImageRecipe {
+pub(super) fn recipe() -> ImageSpec {
+    ImageSpec {
         cmd: vec!["sh".into()],
         // The host's commands take precedence, unless they take different options.
         env: vec![("PATH".into(), format!("{REPLACEMENTS}:{PATH}"))],
@@ -99,8 +99,8 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
 
 /// Additions to the image's recipe. `may_set_node` means that the container is privileged and its node is not the host
 /// itself.
-pub fn additions(image: &str, may_set_node: bool) -> ImageRecipe {
-    let mut additions = ImageRecipe::default();
+pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
+    let mut additions = ImageSpec::default();
     let Some(tools) = tools(image) else { return additions };
     if !COMMANDS.is_empty() {
         additions.scripts = scripts(tools, &COMMANDS);

@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-use super::ImageRecipe;
+use super::ImageSpec;
 use super::builtin::{PATH, POSTGRES_PATH, image, script};
 
-pub fn recipes() -> Vec<ImageRecipe> {
-    let patroni = ImageRecipe {
+pub fn recipes() -> Vec<ImageSpec> {
+    let patroni = ImageSpec {
         entrypoint: script(include_str!("entrypoints/patroni.sh"), "docker-entrypoint.sh"),
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
         // As in the official image of PostgreSQL, from which it is made.
@@ -18,13 +18,13 @@ pub fn recipes() -> Vec<ImageRecipe> {
         ("/usr/local/bin/etcd", include_str!("entrypoints/etcd.sh")),
         ("/usr/local/bin/etcdctl", "#!/bin/sh\nexec /usr/bin/etcdctl \"$@\"\n"),
     ];
-    let etcd = ImageRecipe {
+    let etcd = ImageSpec {
         cmd: vec!["/usr/local/bin/etcd".into()],
         requires: vec!["etcd".into(), "etcdctl".into()],
         scripts: programs.map(|(path, text)| (PathBuf::from(path), text.to_owned())).to_vec(),
         ..image(&["quay.io/coreos/etcd:*", "gcr.io/etcd-development/etcd:*", "registry.k8s.io/etcd:*"])
     };
-    let pgbouncer = ImageRecipe {
+    let pgbouncer = ImageSpec {
         entrypoint: script(include_str!("entrypoints/pgbouncer.sh"), "entrypoint.sh"),
         // The program refuses to run as root.
         user: "70:70".into(),

@@ -1,27 +1,39 @@
-//! Image recipes: an image name stands for programs that the host already has.
+//! What the containers of an image start from: a root file system and a configuration.
 //!
-//! A recipe gives what an image's configuration gives (entrypoint, arguments, environment, user, directory) and which
-//! files of the host a container sees besides the system's own programs. An image that no recipe matches does not exist.
+//! Both come from a real image, or from a recipe, which lets an image name stand for programs of this machine.
+//!
+//! - `catalogue`: which of them runs for a name
+//! - `builtin`, `databases`, `busybox`: the recipes of packaged programs
+//! - `accounts`: users and groups
 
+mod accounts;
 mod builtin;
 pub(crate) mod busybox;
+mod catalogue;
 mod databases;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use embedded_images::{Image, cache};
 use serde::{Deserialize, Serialize};
 
-/// An image recipe: the host programs and configuration that an image name stands for.
+pub use accounts::Accounts;
+pub use catalogue::{Catalogue, LateImages, Lookup};
+
+/// The root file system and the configuration of an image.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct ImageRecipe {
+pub struct ImageSpec {
+    /// `None` for a recipe, whose containers see the programs of this machine.
+    #[serde(skip)]
+    pub real: Option<RealImage>,
     /// Image names with an optional `*` for the tag, as in `redis:*`; Docker's defaults (`docker.io/library/`, `:latest`)
     /// are understood on both sides.
     pub images: Vec<String>,
     pub entrypoint: Vec<String>,
     pub cmd: Vec<String>,
     pub env: Vec<(String, String)>,
-    /// `uid`, `uid:gid`, or empty for root.
+    /// `user` or `user:group`, by name or number; empty for root.
     pub user: String,
     pub working_dir: PathBuf,
     /// Files and directories of the host that appear in the container, read-only.
@@ -32,6 +44,21 @@ pub struct ImageRecipe {
     pub requires: Vec<String>,
     /// The image is preloaded on the nodes: no container waits for a pull.
     pub is_on_nodes: bool,
+    /// Gauntlet runs the program beside a deployment, so that an installed one is preferred to a download.
+    pub is_tool: bool,
+}
+
+/// What only a real image has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RealImage {
+    pub digest: String,
+    /// Folders, the lowest first.
+    pub layers: Vec<PathBuf>,
+    /// Folders that stay writable below a read-only root.
+    pub volumes: Vec<PathBuf>,
+    /// A name such as `SIGQUIT` or `QUIT`, or a number.
+    pub stop_signal: Option<String>,
+    pub accounts: Accounts,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,30 +68,47 @@ pub struct RecipeFile {
     pub container: PathBuf,
 }
 
-/// The images of a cluster: its own recipes before the built-in ones.
-#[derive(Clone, Debug)]
-pub struct Catalogue {
-    recipes: Vec<ImageRecipe>,
+impl ImageSpec {
+    /// A pulled image, whose layers are in the cache at `folder`.
+    fn of_image(Image { digest, layers, config, .. }: Image, folder: &Path) -> Self {
+        let layers: Vec<PathBuf> = layers.iter().map(|layer| cache::layer_in(folder, layer)).collect();
+        let mut volumes: Vec<PathBuf> = config.volumes.into_iter().flatten().map(PathBuf::from).collect();
+        volumes.sort();
+        let variable = |text: &String| text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let default = ("PATH".to_owned(), builtin::PATH.to_owned());
+        Self {
+            real: Some(RealImage {
+                digest,
+                accounts: Accounts::of_layers(&layers),
+                layers,
+                volumes,
+                stop_signal: config.stop_signal,
+            }),
+            entrypoint: config.entrypoint.unwrap_or_default(),
+            cmd: config.cmd.unwrap_or_default(),
+            env: std::iter::once(default).chain(config.env.iter().flatten().filter_map(variable)).collect(),
+            user: config.user.unwrap_or_default(),
+            working_dir: config.working_dir.unwrap_or_default().into(),
+            ..Self::default()
+        }
+    }
+
+    /// The signal that asks its program to stop. One that is not known counts as the default, SIGTERM.
+    pub fn stop_signal(&self) -> i32 {
+        let named = self.real.as_ref().and_then(|real| real.stop_signal.as_ref()).map(|name| name.to_uppercase());
+        named.and_then(|name| signal_number(&name)).unwrap_or(nix::libc::SIGTERM)
+    }
 }
 
-impl Catalogue {
-    /// `recipes` come before the built-in ones.
-    pub fn new(mut recipes: Vec<ImageRecipe>) -> Self {
-        recipes.extend(builtin::recipes());
-        recipes.extend(databases::recipes());
-        Self { recipes }
-    }
-
-    /// The names for a node's `status.images`: fully qualified, with `*` for any tag.
-    pub fn names(&self) -> Vec<String> {
-        self.recipes.iter().flat_map(|recipe| &recipe.images).map(|name| normalise(name)).collect()
-    }
-
-    /// The recipe of an image, if it exists here.
-    pub fn find(&self, image: &str) -> Option<&ImageRecipe> {
-        let wanted = normalise(image);
-        self.recipes.iter().find(|recipe| recipe.images.iter().any(|pattern| matches(&normalise(pattern), &wanted)))
-    }
+/// The number of `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. Real-time signals are counted as containerd counts them.
+fn signal_number(name: &str) -> Option<i32> {
+    let name = name.trim_start_matches("SIG");
+    let counted = |base: &str, from: i32| match name.strip_prefix(base)? {
+        "" => Some(from),
+        offset => from.checked_add(offset.parse().ok()?),
+    };
+    let named = || Some(format!("SIG{name}").parse::<nix::sys::signal::Signal>().ok()? as i32);
+    name.parse().ok().or_else(named).or_else(|| counted("RTMIN", 34)).or_else(|| counted("RTMAX", 64))
 }
 
 /// The fully qualified Docker form of an image name: registry, path and tag. A digest is dropped: recipes have none.
@@ -125,7 +169,7 @@ mod tests {
 
     #[test]
     fn own_recipes_come_before_the_built_in_ones() {
-        let own = ImageRecipe { images: vec!["redis:7".into()], user: "own".into(), ..ImageRecipe::default() };
+        let own = ImageSpec { images: vec!["redis:7".into()], user: "own".into(), ..ImageSpec::default() };
         let catalogue = Catalogue::new(vec![own]);
         assert_eq!(catalogue.find("redis:7").unwrap().user, "own");
         assert_eq!(catalogue.find("redis:6").unwrap().user, "");
@@ -134,13 +178,19 @@ mod tests {
 
     #[test]
     fn any_tag_matches_a_star_and_other_images_do_not() {
-        let recipe = ImageRecipe { images: vec!["redis:*".into()], ..ImageRecipe::default() };
+        let recipe = ImageSpec { images: vec!["redis:*".into()], ..ImageSpec::default() };
         let catalogue = Catalogue::new(vec![recipe]);
         assert!(catalogue.find("docker.io/library/redis:7.2").is_some());
         assert!(catalogue.find("redis").is_some());
         assert!(catalogue.find("example.invalid/redis:7").is_none());
-        let recipe = ImageRecipe { images: vec!["shop/*-api:*".into()], ..ImageRecipe::default() };
+        let recipe = ImageSpec { images: vec!["shop/*-api:*".into()], ..ImageSpec::default() };
         let catalogue = Catalogue::new(vec![recipe]);
         assert!(catalogue.find("shop/order-api:v2").is_some() && catalogue.find("shop/order:v2").is_none());
+    }
+
+    #[test]
+    fn signals_are_named_as_in_a_dockerfile() {
+        let found = ["3", "QUIT", "SIGQUIT", "SIGRTMIN+3", "RTMAX-1", "SIGNONE"].map(signal_number);
+        assert_eq!(found, [Some(3), Some(3), Some(3), Some(37), Some(63), None]);
     }
 }

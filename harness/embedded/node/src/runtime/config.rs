@@ -18,6 +18,7 @@ pub struct ContainerConfig {
     /// In order; later entries win.
     pub env: Vec<(String, String)>,
     pub working_dir: PathBuf,
+    pub root: Root,
     pub user: User,
     pub hostname: String,
     /// The pod's network namespace.
@@ -41,6 +42,15 @@ pub struct ContainerConfig {
     pub log_path: PathBuf,
     /// Notified of the container's syncs.
     pub syncs: Option<Arc<dyn SyncObserver>>,
+}
+
+/// The files that a container has beside its mounts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Root {
+    /// The programs of this machine.
+    Machine,
+    /// The folders of an image's layers, the lowest first, and the volumes that the image declares.
+    Layers { layers: Vec<PathBuf>, volumes: Vec<PathBuf> },
 }
 
 /// Observes the syncs of containers. The syncing process blocks until the call returns. Commands started with exec in a

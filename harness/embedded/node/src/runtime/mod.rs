@@ -4,7 +4,7 @@
 //! - [`config`]: a container's configuration, fully resolved by the kubelet
 //! - [`runc`]: containers by a runtime program; every process of a cluster is a child of the cluster's server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
-//! - `rootfs`: the host's programs, and nothing else of the host
+//! - `overlay`: a root of an image's layers; `rootfs`: one of the host's programs, and nothing else of the host
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
 //! - `cgroup`: limits, where the host lets us set them
@@ -20,6 +20,7 @@ pub mod config;
 mod console;
 mod exec;
 mod log;
+mod overlay;
 mod renames;
 mod rootfs;
 pub mod runc;
@@ -33,7 +34,7 @@ pub use api::{ContainerRuntime, RuntimeError, Started};
 pub use exec::dispatch;
 
 pub use config::{
-    Capabilities, ContainerConfig, Exit, Interaction, Limits, Mount, MountKind, Processes, SyncObserver, User,
+    Capabilities, ContainerConfig, Exit, Interaction, Limits, Mount, MountKind, Processes, Root, SyncObserver, User,
 };
 pub use rootfs::is_everywhere;
 pub use runc::Runc;

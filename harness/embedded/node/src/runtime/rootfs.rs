@@ -1,4 +1,4 @@
-//! The root file system of containers: what the host has installed, and nothing else of the host.
+//! The root file system of the containers of recipes: what the host has installed, and nothing else of the host.
 //!
 //! A container's root is a fresh skeleton directory. The host's programs (`/usr`) and a few harmless directories of
 //! `/etc` are mounted into it read-only by the runtime, inside the container's own mount namespace: nothing is mounted

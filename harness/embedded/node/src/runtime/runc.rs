@@ -26,11 +26,11 @@ use tokio::task::JoinHandle;
 use super::api::{ContainerRuntime, RuntimeError, Started};
 use super::attach::Streams;
 use super::cgroup::Cgroups;
-use super::config::{ContainerConfig, Exit, Interaction, SyncObserver};
+use super::config::{ContainerConfig, Exit, Interaction, Root, SyncObserver};
 use super::log::{self, Logs};
 use super::socket::RuntimeSocket;
 use super::usage::{self, Usage};
-use super::{exec, rootfs, spec, standstill, syncs};
+use super::{exec, overlay, rootfs, spec, standstill, syncs};
 use crate::programs::find_program;
 
 /// Programs that can run containers, the preferred one first: `crun` refuses hosts that mix cgroup versions.
@@ -126,7 +126,14 @@ impl Runc {
         let root = bundle.join("rootfs");
         fs::create_dir_all(&root)?;
         let targets: Vec<&Path> = config.mounts.iter().map(|mount| mount.target.as_path()).collect();
-        let system = rootfs::build(&root, &config.user, &targets)?;
+        let system = match &config.root {
+            Root::Machine => rootfs::build(&root, &config.user, &targets)?,
+            Root::Layers { layers, volumes } => {
+                overlay::mount_root(&bundle, &root, layers)?;
+                let volumes = volumes.iter().filter(|_| config.read_only_root);
+                volumes.map(|path| overlay::volume(&root, path)).collect::<std::io::Result<_>>()?
+            }
+        };
         let cgroup = self.cgroups.as_ref().map(|cgroups| cgroups.path(&config.cgroup));
         let spec = spec::render(config, &system, cgroup.as_deref());
         fs::write(bundle.join("config.json"), spec.to_string())?;
@@ -142,8 +149,10 @@ impl Runc {
         config: &ContainerConfig,
         observer: Option<&Arc<dyn SyncObserver>>,
     ) -> Result<(i32, Ends), RuntimeError> {
-        let bundle = self.prepare(config).map_err(RuntimeError::io(format!("preparing container {}", config.id)))?;
-        let launched = self.launch(config, &bundle, observer).await;
+        let launched = match self.prepare(config) {
+            Ok(bundle) => self.launch(config, &bundle, observer).await,
+            Err(error) => Err(RuntimeError::io(format!("preparing container {}", config.id))(error)),
+        };
         if launched.is_err() {
             self.remove(&config.id).await?;
             // The runtime may have created the cgroup already.
@@ -329,7 +338,11 @@ impl ContainerRuntime for Runc {
 
     async fn signal(&self, id: &str, signal: i32) -> Result<(), RuntimeError> {
         let doing = || RuntimeError::io(format!("signalling container {id}"));
-        let signal = rustix::process::Signal::from_named_raw(signal);
+        // SAFETY: the C library reserves only lower real-time signals, and this one goes to another process.
+        #[allow(unsafe_code)]
+        let real_time =
+            (34..=64).contains(&signal).then(|| unsafe { rustix::process::Signal::from_raw_unchecked(signal) });
+        let signal = rustix::process::Signal::from_named_raw(signal).or(real_time);
         let signal = signal.ok_or_else(|| doing()(std::io::ErrorKind::InvalidInput.into()))?;
         let Some(handle) = self.containers.lock().get(id).map(|container| container.handle.clone()) else {
             return Ok(());
@@ -345,7 +358,7 @@ impl ContainerRuntime for Runc {
     }
 
     fn files(&self, id: &str) -> Option<PathBuf> {
-        Some(self.bundle(id).join("rootfs"))
+        [overlay::WRITTEN, "rootfs"].into_iter().map(|name| self.bundle(id).join(name)).find(|path| path.exists())
     }
 
     async fn usage(&self) -> HashMap<String, Usage> {
@@ -377,6 +390,7 @@ impl ContainerRuntime for Runc {
 
     async fn remove(&self, id: &str) -> Result<(), RuntimeError> {
         let container = self.containers.lock().remove(id);
+        overlay::unmount_root(&self.bundle(id).join("rootfs"));
         for directory in [self.state().join(id), self.bundle(id)] {
             match tokio::fs::remove_dir_all(&directory).await {
                 Err(error) if error.kind() != std::io::ErrorKind::NotFound => {

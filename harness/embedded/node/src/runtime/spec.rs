@@ -8,7 +8,7 @@ use std::path::Path;
 use rustix::thread::CapabilitySet;
 use serde_json::{Value, json};
 
-use super::config::{Capabilities, ContainerConfig, Limits, Mount, MountKind, Processes};
+use super::config::{Capabilities, ContainerConfig, Limits, Mount, MountKind, Processes, Root};
 use super::syncs;
 
 /// containerd's default set.
@@ -136,9 +136,14 @@ const EPERM: i32 = 1;
 pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<&str>) -> Value {
     let unconfined = config.privileged && config.host_access;
     let mut mounts = standard_mounts(unconfined);
+    // Runtimes such as Java's size their heaps and pools by the limits that they read there.
+    let sees_cgroup = cgroup.is_some() && config.root != Root::Machine;
+    mounts.extend(sees_cgroup.then(|| {
+        json!({"destination": "/sys/fs/cgroup", "type": "cgroup", "source": "cgroup", "options": ["nosuid", "noexec", "nodev", "ro"]})
+    }));
     mounts.extend(system_mounts.iter().chain(&config.mounts).map(mount));
     let mut linux = json!({
-        "namespaces": namespaces(config),
+        "namespaces": namespaces(config, sees_cgroup),
         "maskedPaths": if unconfined { json!([]) } else { json!(MASKED) },
         "readonlyPaths": if unconfined { json!([]) } else { json!(READ_ONLY) },
     });
@@ -237,14 +242,15 @@ fn bounding_set(wanted: &Capabilities, privileged: bool, held: impl Fn(&str) -> 
     set.into_iter().map(|name| format!("CAP_{name}")).collect()
 }
 
-fn namespaces(config: &ContainerConfig) -> Value {
+fn namespaces(config: &ContainerConfig, with_cgroup: bool) -> Value {
     let pid = match config.processes {
         Processes::Of(pid) => Some(json!({"type": "pid", "path": format!("/proc/{pid}/ns/pid")})),
         Processes::Own => Some(json!({"type": "pid"})),
         Processes::Host => None,
     };
     let network = json!({"type": "network", "path": config.netns});
-    let others = ["ipc", "uts", "mount"].map(|kind| json!({"type": kind}));
+    let others =
+        ["ipc", "uts", "mount"].into_iter().chain(with_cgroup.then_some("cgroup")).map(|kind| json!({"type": kind}));
     pid.into_iter().chain([network]).chain(others).collect()
 }
 
@@ -300,6 +306,7 @@ pub(crate) mod tests {
 
     pub(crate) fn config() -> ContainerConfig {
         ContainerConfig {
+            root: Root::Machine,
             id: "c".into(),
             cgroup: "pod/c".into(),
             args: vec!["sleep".into(), "1".into()],
@@ -340,7 +347,7 @@ pub(crate) mod tests {
 
     #[test]
     fn a_container_sees_its_own_processes_or_anothers_or_all() {
-        let of = |processes| namespaces(&ContainerConfig { processes, ..config() });
+        let of = |processes| namespaces(&ContainerConfig { processes, ..config() }, false);
         assert_eq!(of(Processes::Own)[0], json!({"type": "pid"}));
         assert_eq!(of(Processes::Of(7))[0], json!({"type": "pid", "path": "/proc/7/ns/pid"}));
         let of_all = of(Processes::Host);

@@ -194,7 +194,7 @@ impl TestNode {
             api: Arc::new(store.clone()),
             runtime: runtime.clone(),
             network: Arc::<FakeNetwork>::clone(&network),
-            catalogue: Catalogue::new(Vec::new()),
+            catalogue: Catalogue::new(Vec::new()).into(),
             issue_token: Box::new(|_, _, _| Ok("token".into())),
             directory: directory.path().to_owned(),
             host_paths: HostPaths::of_nodes(disks.path().to_owned(), [NODE, OTHER_NODE], provisioned.path().to_owned())

@@ -1,0 +1,260 @@
+//! Unpacked layers, by the digest of their content, for all clusters and runs of one user.
+//!
+//! ```text
+//! layers/DIGITS/      the files; they belong to the ids of the clusters, and other users cannot enter
+//! index/DIGITS        locked shared while the layer is used, and exclusively to remove it; its time is that of the last use
+//! index/DIGITS.size   locked while the layer is written; has its size in bytes once it is complete
+//! names/DIGITS        an image that was pulled, by the digest of its name
+//! ```
+//!
+//! - [`worker`]: the process that writes and removes layers
+//! - `unpack`: from a tar stream to files
+
+pub(crate) mod unpack;
+pub mod worker;
+
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::SystemTime;
+
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt};
+
+use crate::source::{Blob, Content};
+use crate::{Failure, Image, digest};
+use worker::Job;
+
+/// What a disk keeps free for the clusters, in bytes.
+const RESERVE: u64 = 256 << 20;
+
+pub struct Cache {
+    folder: PathBuf,
+    /// Starts [`worker::main`] in the folder of the layers, as the root user of the clusters.
+    worker: Box<dyn Fn() -> Command + Send + Sync>,
+}
+
+/// Keeps a layer from being removed.
+pub struct Lease {
+    _lock: File,
+}
+
+/// A leased layer, which no other process writes until this is dropped.
+pub(crate) struct Slot {
+    layer: String,
+    lease: Lease,
+    size: File,
+}
+
+/// The folder with all layers of the cache in `folder`.
+pub fn layers_in(folder: &Path) -> PathBuf {
+    folder.join("layers")
+}
+
+/// The files of a layer, by its digest.
+pub fn layer_in(folder: &Path, layer: &str) -> PathBuf {
+    layers_in(folder).join(layer.trim_start_matches("sha256:"))
+}
+
+impl Cache {
+    /// The cache in `folder`, whose [layers](layers_in) the worker must be able to write.
+    pub fn open(folder: PathBuf, worker: Box<dyn Fn() -> Command + Send + Sync>) -> io::Result<Self> {
+        for name in ["index", "names"] {
+            fs::DirBuilder::new().recursive(true).mode(0o700).create(folder.join(name))?;
+        }
+        Ok(Self { folder, worker })
+    }
+
+    /// For large temporary files.
+    pub(crate) fn scratch(&self) -> PathBuf {
+        self.folder.join("index")
+    }
+
+    /// How large a layer may be: no more than `limit`, and than the disk can spare.
+    pub(crate) fn room(&self, limit: u64) -> u64 {
+        let disk = nix::sys::statvfs::statvfs(&self.folder);
+        disk.map_or(limit, |disk| (disk.blocks_available() * disk.fragment_size()).saturating_sub(RESERVE).min(limit))
+    }
+
+    /// Leases a layer, and waits for another process that is writing it.
+    pub(crate) async fn slot(&self, layer: &str) -> Result<Slot, Failure> {
+        let (path, layer) = (self.folder.join("index").join(digest::digits(layer)?), layer.to_owned());
+        let doing = format!("cannot lock {}", path.display());
+        let lock = move || loop {
+            let open = |path: &Path| File::options().read(true).append(true).create(true).open(path);
+            let lock = open(&path)?;
+            lock.lock_shared()?;
+            // Otherwise it was removed while this process was waiting.
+            if lock.metadata()?.nlink() > 0 {
+                lock.set_modified(SystemTime::now())?;
+                let size = open(&path.with_extension("size"))?;
+                size.lock()?;
+                return io::Result::Ok(Slot { layer, lease: Lease { _lock: lock }, size });
+            }
+        };
+        tokio::task::spawn_blocking(lock).await.map_err(Failure::unusable(&doing))?.map_err(Failure::unusable(&doing))
+    }
+
+    /// Leases all these layers; `None` if one is not there.
+    pub async fn lease(&self, layers: &[String]) -> Result<Option<Vec<Lease>>, Failure> {
+        let mut leases = Vec::new();
+        for layer in layers {
+            let slot = self.slot(layer).await?;
+            if !slot.is_filled() {
+                return Ok(None);
+            }
+            leases.push(slot.release());
+        }
+        Ok(Some(leases))
+    }
+
+    /// Has the worker unpack a blob into a slot. `advance` gets the numbers of bytes as they are read.
+    pub(crate) async fn fill(
+        &self,
+        slot: &Slot,
+        blob: &Blob,
+        content: Content,
+        limit: u64,
+        advance: impl Fn(u64),
+    ) -> Result<(), Failure> {
+        let job =
+            Job::Unpack { layer: slot.layer.clone(), blob: blob.digest().map(str::to_owned), limit: self.room(limit) };
+        let doing = format!("layer {}", blob.location);
+        let mut command = tokio::process::Command::from(self.command(&job));
+        // The worker holds the lock too, and goes on to remove its files if this process is interrupted or killed.
+        let spawned = slot.size.try_clone().and_then(|size| command.stdin(Stdio::piped()).stdout(size).spawn());
+        drop(command);
+        let mut worker = spawned.map_err(Failure::unusable(&doing))?;
+        let sent = match worker.stdin.take() {
+            Some(input) => send(content, input, blob.size, advance).await,
+            None => Ok(()),
+        };
+        let ended = worker.wait_with_output().await.and_then(succeeded);
+        match (sent, ended) {
+            (Err(error), _) if error.kind() != io::ErrorKind::BrokenPipe => Err(error),
+            (_, ended) => ended,
+        }
+        .map_err(Failure::unusable(&doing))
+    }
+
+    fn command(&self, job: &Job) -> Command {
+        use std::os::unix::process::CommandExt;
+        let mut command = (self.worker)();
+        command.args(job.arguments()).stdin(Stdio::null()).stderr(Stdio::piped()).process_group(0);
+        command
+    }
+
+    /// The image that was last pulled under this name. An entry that cannot be read is pulled again.
+    pub(crate) fn named(&self, name: &str) -> Option<Image> {
+        serde_json::from_slice(&fs::read(self.name_file(name)).ok()?).ok()
+    }
+
+    pub(crate) fn name(&self, name: &str, image: &Image) -> io::Result<()> {
+        let mut file = tempfile::NamedTempFile::new_in(self.folder.join("names"))?;
+        file.write_all(&serde_json::to_vec(image)?)?;
+        Ok(file.persist(self.name_file(name)).map(drop)?)
+    }
+
+    fn name_file(&self, name: &str) -> PathBuf {
+        self.folder.join("names").join(digest::of(name.as_bytes()).trim_start_matches("sha256:"))
+    }
+
+    /// Removes incomplete layers, and those that were used longest ago until the rest has at most `limit` bytes. Leased
+    /// layers stay. Returns the bytes that were removed and that remain.
+    pub fn shrink(&self, limit: u64) -> io::Result<(u64, u64)> {
+        let locks = fs::read_dir(self.folder.join("index"))?.flatten().map(|entry| entry.path());
+        let entry = |path: PathBuf| Some((path.metadata().and_then(|it| it.modified()).ok()?, size_of(&path), path));
+        let mut entries: Vec<_> = locks.filter(|path| path.extension().is_none()).filter_map(entry).collect();
+        entries.sort();
+        let before: u64 = entries.iter().filter_map(|(_, size, _)| *size).sum();
+        let mut left = before;
+        for (_, size, path) in entries {
+            if (size.is_none() || left > limit) && self.remove(&path, size)? {
+                left -= size.unwrap_or(0);
+            }
+        }
+        if left == 0 {
+            fs::read_dir(self.folder.join("names"))?.try_for_each(|entry| fs::remove_file(entry?.path()))?;
+        }
+        Ok((before - left, left))
+    }
+
+    /// Removes the layer of this lock, unless it is in use or no longer has this size. Returns whether it did.
+    fn remove(&self, path: &Path, size: Option<u64>) -> io::Result<bool> {
+        let Ok(lock) = File::open(path) else { return Ok(false) };
+        let writing = File::create_new(path.with_extension("size"))
+            .or_else(|_| File::options().write(true).open(path.with_extension("size")))?;
+        if lock.try_lock().is_err()
+            || writing.try_lock().is_err()
+            || lock.metadata()?.nlink() == 0
+            || size_of(path) != size
+        {
+            return Ok(false);
+        }
+        writing.set_len(0)?;
+        let layer = format!("sha256:{}", path.file_name().unwrap_or_default().display());
+        self.command(&Job::Remove { layer }).output().and_then(succeeded)?;
+        fs::remove_file(path.with_extension("size"))?;
+        fs::remove_file(path).map(|()| true)
+    }
+}
+
+impl Slot {
+    pub fn is_filled(&self) -> bool {
+        self.size.metadata().is_ok_and(|found| found.len() > 0)
+    }
+
+    /// Lets others look at the layer again.
+    pub fn release(self) -> Lease {
+        // A process that another thread is starting may still have a copy of the descriptor.
+        let _ = self.size.unlock();
+        self.lease
+    }
+}
+
+/// The size of the layer of a lock; `None` if it is incomplete.
+fn size_of(lock: &Path) -> Option<u64> {
+    let mut text = String::new();
+    File::open(lock.with_extension("size")).ok()?.read_to_string(&mut text).ok()?;
+    text.trim().parse().ok()
+}
+
+/// Copies a blob, which must have the announced size. The last piece is held back until that is known, so that the worker
+/// cannot complete a layer from a wrong blob.
+async fn send(
+    mut content: Content,
+    mut to: tokio::process::ChildStdin,
+    size: u64,
+    advance: impl Fn(u64),
+) -> io::Result<()> {
+    let (mut sent, mut last) = (0, Vec::new());
+    loop {
+        let piece = content
+            .fill_buf()
+            .await
+            .map_err(|error| io::Error::other(format!("after {sent} of {size} bytes: {error}")))?;
+        let length = piece.len();
+        sent += length as u64;
+        if sent > size || (length == 0 && sent < size) {
+            let found = if sent > size { "more".to_owned() } else { sent.to_string() };
+            return Err(io::Error::other(format!("wrong size: {size} bytes were announced, and it has {found}")));
+        }
+        to.write_all(&last).await?;
+        if length == 0 {
+            return Ok(());
+        }
+        last = piece.to_vec();
+        content.consume(length);
+        advance(length as u64);
+    }
+}
+
+fn succeeded(output: std::process::Output) -> io::Result<()> {
+    let message = String::from_utf8_lossy(&output.stderr);
+    match message.trim() {
+        _ if output.status.success() => Ok(()),
+        "" => Err(io::Error::other(format!("the process that unpacks it ended with {}", output.status))),
+        message => Err(io::Error::other(message.to_owned())),
+    }
+}

@@ -1,0 +1,88 @@
+//! The process that writes and removes layers. It runs as the root user of the clusters, which has no privileges on the
+//! machine, and makes a layer its root directory before it reads a byte of it: no path or link can lead out.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::chroot;
+use std::path::Path;
+use std::process::ExitCode;
+
+use nix::sys::stat::{Mode, umask};
+use rustix::process::{Resource, Rlimit, fchdir, setrlimit};
+
+use super::unpack::{decompressed, unpack};
+use crate::digest;
+
+/// In bytes. A header may announce a name of any length, which is read into memory.
+const MEMORY: u64 = 512 << 20;
+
+pub(super) enum Job {
+    /// Unpacks standard input, and prints the size of the files. `blob` is the digest of the input, `layer` that of the
+    /// tar stream in it, and `limit` the most bytes that it may take.
+    Unpack {
+        layer: String,
+        blob: Option<String>,
+        limit: u64,
+    },
+    Remove {
+        layer: String,
+    },
+}
+
+impl Job {
+    pub fn arguments(&self) -> Vec<String> {
+        match self {
+            Self::Unpack { layer, blob, limit } => {
+                [layer.clone(), limit.to_string()].into_iter().chain(blob.clone()).collect()
+            }
+            Self::Remove { layer } => vec![layer.clone()],
+        }
+    }
+
+    fn parse(mut arguments: impl Iterator<Item = String>) -> Option<Self> {
+        let layer = arguments.next()?;
+        Some(match arguments.next() {
+            Some(limit) => Self::Unpack { layer, limit: limit.parse().ok()?, blob: arguments.next() },
+            None => Self::Remove { layer },
+        })
+    }
+}
+
+/// Does the job that the arguments describe. The working directory must be the folder of the layers.
+pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
+    match Job::parse(arguments).ok_or_else(|| io::Error::other("invalid arguments")).and_then(|job| run(&job)) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            let _ = write!(io::stderr(), "{error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(job: &Job) -> io::Result<()> {
+    let (Job::Unpack { layer, .. } | Job::Remove { layer }) = job;
+    let folder = Path::new(digest::digits(layer).map_err(io::Error::other)?);
+    match fs::remove_dir_all(folder) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let Job::Unpack { blob, limit, .. } = job else { return Ok(()) };
+    umask(Mode::from_bits_truncate(0o022));
+    setrlimit(Resource::Data, Rlimit { current: Some(MEMORY), maximum: Some(MEMORY) })?;
+    fs::create_dir(folder)?;
+    let layers = File::open(".")?;
+    chroot(folder)?;
+    std::env::set_current_dir("/")?;
+    match read_layer(layer, blob.as_deref(), *limit) {
+        Ok(size) => writeln!(io::stdout(), "{size}"),
+        Err(error) => fchdir(layers).map_err(io::Error::from).and_then(|()| fs::remove_dir_all(folder)).and(Err(error)),
+    }
+}
+
+fn read_layer(layer: &str, blob: Option<&str>, limit: u64) -> io::Result<u64> {
+    let mut input = digest::Reader::new(io::stdin().lock());
+    let mut content = digest::Reader::new(decompressed(&mut input)?.0.take(limit));
+    let size = unpack(&mut content, limit)?;
+    content.finish(layer)?;
+    blob.map_or(Ok(()), |blob| input.finish(blob)).map(|()| size)
+}

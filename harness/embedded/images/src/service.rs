@@ -1,0 +1,78 @@
+//! Pulls for a running cluster. Its processes cannot read the user's credentials, engines or archives, so they ask a process
+//! of the user, with a line of JSON each way.
+
+use std::io;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::net::UnixStream;
+use tokio::sync::mpsc;
+
+use crate::{Failure, Image, Puller};
+
+/// Has no `Debug`, because of the secrets.
+#[derive(Serialize, Deserialize)]
+pub struct Request {
+    pub name: String,
+    /// As for [`Puller::pull`].
+    pub secrets: Vec<String>,
+}
+
+/// The name of a request, and its result.
+pub type Answer = (String, Result<Image, Failure>);
+
+/// Answers the requests of a cluster, side by side, until the cluster ends.
+pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
+    let (requests, mut answers) = cluster.split();
+    let (mut requests, mut pulls) = (BufReader::new(requests).lines(), FuturesUnordered::new());
+    loop {
+        tokio::select! {
+            line = requests.next_line() => {
+                let Some(line) = line? else { return Ok(()) };
+                let Request { name, secrets } = serde_json::from_str(&line)?;
+                pulls.push(async move {
+                    let pulled = puller.pull(&name, &secrets).await;
+                    (name, pulled)
+                });
+            }
+            Some(answer) = pulls.next() => {
+                send::<Answer>(&mut answers, &answer).await?;
+                // The next run reports a cache that cannot be shrunk.
+                let _ = puller.shrink();
+            }
+        }
+    }
+}
+
+/// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended, every image is unavailable.
+pub async fn ask(mut service: UnixStream, mut requests: mpsc::UnboundedReceiver<Request>, answered: impl Fn(Answer)) {
+    let (answers, mut to_service) = service.split();
+    let (mut answers, mut open) = (BufReader::new(answers).lines(), Vec::new());
+    loop {
+        tokio::select! {
+            Some(request) = requests.recv() => {
+                open.push(request.name.clone());
+                // A closed connection also ends the answers.
+                let _ = send(&mut to_service, &request).await;
+            }
+            line = answers.next_line() => {
+                let Some(answer) = line.ok().flatten().and_then(|line| serde_json::from_str::<Answer>(&line).ok()) else { break };
+                open.retain(|name| *name != answer.0);
+                answered(answer);
+            }
+        }
+    }
+    let fail = |name| {
+        answered((name, Err(Failure::Unusable("the process that pulls images for this cluster has ended".to_owned()))))
+    };
+    open.into_iter().for_each(&fail);
+    while let Some(request) = requests.recv().await {
+        fail(request.name);
+    }
+}
+
+async fn send<T: Serialize>(to: &mut (impl AsyncWrite + Unpin), message: &T) -> io::Result<()> {
+    to.write_all((serde_json::to_string(message)? + "\n").as_bytes()).await
+}

@@ -1,0 +1,85 @@
+//! Images of the local Docker or Podman, through their command lines.
+
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use oci_client::config::{Architecture, Config, Os};
+use serde::Deserialize;
+use tokio::process::Command;
+
+use super::archive::Archive;
+use super::is_this_machine;
+use crate::{Failure, Image, Origin};
+
+const PROGRAMS: [&str; 2] = ["docker", "podman"];
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
+
+/// An image that an engine has.
+pub struct Local {
+    program: &'static str,
+    id: String,
+    /// Its layers may not be in the cache yet.
+    pub image: Image,
+}
+
+/// The output of `image inspect`, which both programs share.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Inspected {
+    id: String,
+    os: Os,
+    architecture: Architecture,
+    config: Option<Config>,
+    #[serde(rename = "RootFS")]
+    root: Root,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Root {
+    layers: Option<Vec<String>>,
+}
+
+/// The image of the first engine that is installed, runs, and has one of this name for this machine.
+///
+/// # Errors
+/// An engine hangs, or its answer cannot be read: it may have a newer image than any other source.
+pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
+    for program in PROGRAMS {
+        let doing = format!("`{program} image inspect {name}` gave no usable answer");
+        let asked =
+            Command::new(program).args(["image", "inspect", name]).stdin(Stdio::null()).kill_on_drop(true).output();
+        let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(Failure::unusable(&doing))?;
+        let Some(output) = asked.ok().filter(|output| output.status.success()) else { continue };
+        let all: Vec<Inspected> = serde_json::from_slice(&output.stdout).map_err(Failure::unusable(&doing))?;
+        if let Some(found) = all.into_iter().find(|it| is_this_machine(&it.os, &it.architecture)) {
+            let image = Image {
+                digest: format!("sha256:{}", found.id.trim_start_matches("sha256:")),
+                origin: Origin::Engine(program.to_owned()),
+                layers: found.root.layers.unwrap_or_default(),
+                config: found.config.unwrap_or_default(),
+            };
+            return Ok(Some(Local { program, id: found.id, image }));
+        }
+    }
+    Ok(None)
+}
+
+impl Local {
+    /// Saves it to a file without a name in the folder `scratch`.
+    pub async fn save(&self, scratch: &Path) -> Result<Archive, Failure> {
+        let doing = format!("`{} save` failed", self.program);
+        let file = tempfile::tempfile_in(scratch).map_err(Failure::unusable(&doing))?;
+        let mut command = Command::new(self.program);
+        command.args(["save", &self.id]).stdin(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true);
+        let saving =
+            file.try_clone().and_then(|file| command.stdout(file).spawn()).map_err(Failure::unusable(&doing))?;
+        let output = saving.wait_with_output().await.map_err(Failure::unusable(&doing))?;
+        if !output.status.success() {
+            return Err(Failure::unusable(doing)(String::from_utf8_lossy(&output.stderr).trim()));
+        }
+        Archive::saved(self.image.origin.clone(), file).await
+    }
+}

@@ -1,0 +1,155 @@
+//! Sources of images, and the way from a manifest to the layers for this machine.
+//!
+//! - [`archive`]: files of `docker save`, and OCI layouts
+//! - [`engine`]: the local Docker or Podman
+//! - [`registry`]: registries and their mirrors; `credentials`: logins for them
+//!
+//! Rules: github.com/opencontainers/image-spec, "Image Index", "Image Manifest" and "Image Configuration".
+
+pub mod archive;
+mod credentials;
+pub mod engine;
+pub mod registry;
+
+use std::pin::Pin;
+
+use async_trait::async_trait;
+use oci_client::config::{Architecture, ConfigFile, Os};
+use oci_client::manifest::{ImageIndexEntry, OciDescriptor, OciManifest};
+use tokio::io::{AsyncBufRead, AsyncReadExt};
+
+use crate::{Failure, Image, Origin, digest};
+
+/// The largest manifest or configuration, in bytes. containerd has the same limit for manifests.
+const LARGEST_DOCUMENT: u64 = 4 << 20;
+
+/// Docker builds no image with more layers.
+const MOST_LAYERS: usize = 127;
+
+/// An archive's index leads to that of an image, and that to a manifest.
+const MOST_INDEXES: usize = 3;
+
+pub type Content = Pin<Box<dyn AsyncBufRead + Send>>;
+
+#[async_trait]
+pub trait Source: Send + Sync {
+    async fn manifest(&self, digest: &str) -> Result<Vec<u8>, Failure>;
+
+    /// `location` is that of a [`Blob`].
+    async fn open(&self, location: &str) -> Result<Content, Failure>;
+}
+
+/// A layer or a configuration, as its source has it.
+#[derive(Clone, Debug)]
+pub struct Blob {
+    /// Its digest; in an archive without manifests, its path.
+    pub location: String,
+    pub size: u64,
+}
+
+impl Blob {
+    fn of(descriptor: &OciDescriptor) -> Result<Self, Failure> {
+        digest::digits(&descriptor.digest)?;
+        let size = u64::try_from(descriptor.size).map_err(Failure::unusable("a blob has a negative size"))?;
+        Ok(Self { location: descriptor.digest.clone(), size })
+    }
+
+    pub fn digest(&self) -> Option<&str> {
+        digest::digits(&self.location).is_ok().then_some(&self.location)
+    }
+}
+
+/// An image that a source has, with a blob for each of its layers.
+pub struct Offer {
+    pub image: Image,
+    pub blobs: Vec<Blob>,
+}
+
+/// Follows a manifest or an index to the image for this machine.
+async fn resolve(source: &dyn Source, origin: Origin, mut document: Vec<u8>) -> Result<Offer, Failure> {
+    let top = digest::of(&document);
+    for _ in 0..=MOST_INDEXES {
+        match serde_json::from_slice(&document)
+            .map_err(Failure::unusable("its manifest is not an OCI or Docker one"))?
+        {
+            OciManifest::Image(manifest) => {
+                let config = read(source, &manifest.config.digest).await?;
+                let blobs = manifest.layers.iter().map(Blob::of).collect::<Result<_, _>>()?;
+                return offer(top, origin, &config, blobs);
+            }
+            OciManifest::ImageIndex(index) => document = source.manifest(for_this_machine(&index.manifests)?).await?,
+        }
+    }
+    Err(Failure::Unusable(format!("it has more than {MOST_INDEXES} indexes inside of each other")))
+}
+
+/// Reads a small blob, and checks its digest if its location is one.
+async fn read(source: &dyn Source, location: &str) -> Result<Vec<u8>, Failure> {
+    let doing = || format!("cannot read {location}");
+    let mut bytes = Vec::new();
+    let mut content = source.open(location).await?.take(LARGEST_DOCUMENT + 1);
+    content.read_to_end(&mut bytes).await.map_err(Failure::unusable(doing()))?;
+    if content.limit() == 0 {
+        return Err(Failure::unusable(doing())(format!("it is larger than {LARGEST_DOCUMENT} bytes")));
+    }
+    if location.starts_with("sha256:") {
+        digest::check(location, &digest::of(&bytes)).map_err(Failure::unusable(doing()))?;
+    }
+    Ok(bytes)
+}
+
+fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Result<Offer, Failure> {
+    let file: ConfigFile = serde_json::from_slice(config).map_err(Failure::unusable("its configuration is invalid"))?;
+    if !is_this_machine(&file.os, &file.architecture) {
+        return Err(other_platform(&format!("{}/{}", file.os, file.architecture)));
+    }
+    let layers = file.rootfs.diff_ids;
+    if layers.len() != blobs.len() || layers.len() > MOST_LAYERS {
+        let (listed, described) = (blobs.len(), layers.len());
+        let why = format!(
+            "its manifest has {listed} layers and its configuration {described}; at most {MOST_LAYERS} can be used"
+        );
+        return Err(Failure::Unusable(why));
+    }
+    layers.iter().try_for_each(|layer| digest::digits(layer).map(drop))?;
+    Ok(Offer { image: Image { digest, origin, layers, config: file.config.unwrap_or_default() }, blobs })
+}
+
+/// The digest of the entry for this machine's platform. One without a variant runs on every processor of its kind.
+fn for_this_machine(entries: &[ImageIndexEntry]) -> Result<&str, Failure> {
+    let fits =
+        |entry: &&ImageIndexEntry| entry.platform.as_ref().is_none_or(|it| is_this_machine(&it.os, &it.architecture));
+    let rank =
+        |entry: &&ImageIndexEntry| entry.platform.as_ref().map_or((true, None), |it| (false, it.variant.clone()));
+    let found = entries.iter().filter(fits).min_by_key(rank).map(|entry| entry.digest.as_str());
+    let platforms = entries.iter().filter_map(|entry| entry.platform.as_ref());
+    let others = || platforms.map(|it| format!("{}/{}", it.os, it.architecture)).collect::<Vec<_>>().join(", ");
+    found.ok_or_else(|| other_platform(&others()))
+}
+
+fn is_this_machine(os: &Os, architecture: &Architecture) -> bool {
+    *os == Os::Linux && *architecture == Architecture::default()
+}
+
+fn other_platform(platforms: &str) -> Failure {
+    Failure::Unavailable(format!("it is for {platforms}, and this machine is linux/{}", Architecture::default()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn an_index_yields_the_plainest_entry_for_this_machine() {
+        let own = Architecture::default().to_string();
+        let entry = |digest: &str, os: &str, architecture: &str, variant: Option<&str>| -> ImageIndexEntry {
+            let platform = json!({"os": os, "architecture": architecture, "variant": variant});
+            serde_json::from_value(json!({"mediaType": "", "digest": digest, "size": 1, "platform": platform})).unwrap()
+        };
+        let mut entries = vec![entry("windows", "windows", &own, None), entry("other", "linux", "s390x", None)];
+        assert!(matches!(for_this_machine(&entries), Err(Failure::Unavailable(why)) if why.contains("linux/s390x")));
+        entries.extend([entry("newer", "linux", &own, Some("v3")), entry("plain", "linux", &own, None)]);
+        assert_eq!(for_this_machine(&entries), Ok("plain"));
+    }
+}

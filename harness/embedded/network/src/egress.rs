@@ -1,0 +1,131 @@
+//! Real hosts outside of the cluster: the ones that pods may reach, and the ones that they have looked for in vain.
+//!
+//! An allowed host gets an address inside the cluster's namespace, and its TCP connections are relayed from there. So no packet
+//! of a pod leaves the cluster, and NetworkPolicies apply as to any other address outside of it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+use std::net::Ipv4Addr;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+
+/// The addresses of allowed names follow this one. The range is for tests of networks (RFC 2544).
+const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 1);
+
+/// How many names are recorded for one pod.
+const MOST_NAMES: usize = 8;
+
+/// A port of a host that pods may reach, written `HOST:PORT`, or `HOST:PORT=OTHER:PORT` if another server answers for it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AllowedHost {
+    /// A name in lower case, or an IPv4 address.
+    pub host: String,
+    pub port: u16,
+    /// Where its connections go, as this machine resolves it.
+    pub target: String,
+}
+
+impl FromStr for AllowedHost {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (own, target) = text.split_once('=').unwrap_or((text, text));
+        let parts = |text: &str| {
+            let (host, port) = text.rsplit_once(':')?;
+            let is_name = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
+            Some((
+                host.trim_end_matches('.').to_lowercase(),
+                port.parse::<u16>().ok().filter(|port| is_name && *port > 0)?,
+            ))
+        };
+        let (host, port) = parts(target).and(parts(own)).ok_or("expected HOST:PORT or HOST:PORT=OTHER:PORT")?;
+        if host == "localhost" || host.parse().is_ok_and(|address: Ipv4Addr| address.is_loopback()) {
+            return Err(format!(
+                "in a pod, {host} is the pod itself: give the server a name, as in db.example:{port}={own}"
+            ));
+        }
+        Ok(Self { host, port, target: target.to_owned() })
+    }
+}
+
+impl fmt::Display for AllowedHost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let own = format!("{}:{}", self.host, self.port);
+        if own == self.target { f.write_str(&own) } else { write!(f, "{own}={}", self.target) }
+    }
+}
+
+/// Cheap to clone: clones share the same data.
+#[derive(Clone, Default)]
+pub struct Egress {
+    addresses: Arc<Mutex<HashMap<String, Ipv4Addr>>>,
+    /// By the namespace and name of a pod.
+    missed: Arc<Mutex<HashMap<[String; 2], BTreeSet<String>>>>,
+}
+
+impl Egress {
+    /// The address that pods use for a host, and whether the host is new.
+    pub(crate) fn allow(&self, host: &str) -> (Ipv4Addr, bool) {
+        let mut addresses = self.addresses.lock();
+        let next = Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + u32::try_from(addresses.len()).unwrap_or(0));
+        let is_new = !addresses.contains_key(host);
+        (*addresses.entry(host.to_owned()).or_insert(host.parse().unwrap_or(next)), is_new)
+    }
+
+    pub(crate) fn address(&self, name: &str) -> Option<Ipv4Addr> {
+        self.addresses.lock().get(name).copied()
+    }
+
+    pub(crate) fn note_missed(&self, namespace: &str, pod: &str, name: &str) {
+        let mut missed = self.missed.lock();
+        let names = missed.entry([namespace, pod].map(str::to_owned)).or_default();
+        if names.len() < MOST_NAMES {
+            names.insert(name.to_owned());
+        }
+    }
+
+    /// The names outside of the cluster that a pod has asked DNS for, and that are not allowed.
+    pub fn missed(&self, namespace: &str, pod: &str) -> Vec<String> {
+        self.missed.lock().get(&[namespace, pod].map(str::to_owned)).into_iter().flatten().cloned().collect()
+    }
+}
+
+/// Relays the connections of a listener to `target`, from the network namespace of this process.
+pub(crate) async fn relay(listener: TcpListener, target: String) {
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            Ok((mut pod, _)) = listener.accept() => {
+                let target = target.clone();
+                connections.spawn(async move {
+                    match TcpStream::connect(&target).await {
+                        Ok(mut host) => drop(tokio::io::copy_bidirectional(&mut pod, &mut host).await),
+                        Err(error) => tracing::warn!("the allowed host {target} cannot be reached: {error}"),
+                    }
+                });
+            }
+            Some(_) = connections.join_next() => {}
+            else => tokio::task::yield_now().await,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_allowed_host_has_a_port_and_is_not_the_pod_itself() {
+        for text in ["api.example:443", "192.0.2.7:5432", "db.example:5432=127.0.0.1:15432"] {
+            assert_eq!(text.parse::<AllowedHost>().unwrap().to_string(), text);
+        }
+        for text in ["api.example", "https://api.example:443", "*.example:443", "localhost:80", "a.example:1=b"] {
+            assert!(text.parse::<AllowedHost>().is_err(), "{text}");
+        }
+    }
+}

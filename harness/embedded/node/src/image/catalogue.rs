@@ -1,0 +1,143 @@
+//! What runs for an image name: a real image, a stand-in of the cluster's configuration, or a packaged program.
+
+use std::collections::{BTreeMap, HashMap};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use embedded_images::service::{Answer, Request};
+use embedded_images::{Failure, Image};
+use parking_lot::Mutex;
+use tokio::sync::mpsc::UnboundedSender;
+
+use super::{ImageSpec, builtin, databases, matches, normalise};
+use crate::programs::is_installed;
+
+/// For how long a failed pull answers further requests. It is less than a kubelet's shortest back-off.
+const FAILURE_LASTS: Duration = Duration::from_secs(5);
+
+/// The images that no manifest had named, by name: the image, or with `None` its packaged program.
+pub type LateImages = BTreeMap<String, Option<Image>>;
+
+/// The images of a cluster.
+pub struct Catalogue {
+    /// The recipes of the cluster's configuration.
+    own: Vec<Arc<ImageSpec>>,
+    packaged: Vec<Arc<ImageSpec>>,
+    /// By the name in a pod's specification.
+    known: Mutex<HashMap<String, Lookup>>,
+    late: Mutex<LateImages>,
+    /// The folder of the cache.
+    cache: PathBuf,
+    /// `None` if nothing is pulled: a name without a recipe does not exist then.
+    service: Option<UnboundedSender<Request>>,
+}
+
+#[derive(Clone, Debug)]
+pub enum Lookup {
+    Found(Arc<ImageSpec>),
+    Pulling,
+    Failed { message: String, at: Instant },
+}
+
+impl Catalogue {
+    /// A catalogue that pulls nothing. `own` recipes come before the built-in ones.
+    pub fn new(own: Vec<ImageSpec>) -> Self {
+        let packaged = builtin::recipes().into_iter().chain(databases::recipes()).map(Arc::new).collect();
+        let (known, late, cache) = Default::default();
+        Self { own: own.into_iter().map(Arc::new).collect(), packaged, known, late, cache, service: None }
+    }
+
+    /// Lets it use the layers in `cache`, and send requests for further images to a service.
+    #[must_use]
+    pub fn pulling(self, cache: PathBuf, service: Option<UnboundedSender<Request>>) -> Self {
+        Self { cache, service, ..self }
+    }
+
+    /// The names for a node's `status.images`: fully qualified, with `*` for any tag.
+    pub fn names(&self) -> Vec<String> {
+        self.own.iter().chain(&self.packaged).flat_map(|recipe| &recipe.images).map(|name| normalise(name)).collect()
+    }
+
+    /// What runs for an image, if that is known without a pull.
+    pub fn find(&self, image: &str) -> Option<Arc<ImageSpec>> {
+        if let Some(Lookup::Found(found)) = self.known.lock().get(image) {
+            return Some(found.clone());
+        }
+        let is_first_choice = |recipe: &Arc<ImageSpec>| {
+            self.service.is_none() || (recipe.is_tool && recipe.requires.iter().all(|program| is_installed(program)))
+        };
+        recipe_of(&self.own, image).or_else(|| recipe_of(&self.packaged, image).filter(is_first_choice))
+    }
+
+    /// Like [`Self::find`], and starts a pull if that is needed. `secrets` gives the pull secrets of the pod.
+    pub fn ask(&self, image: &str, secrets: impl FnOnce() -> Vec<String>) -> Lookup {
+        if let Some(found) = self.find(image) {
+            let is_tool = self.packaged.iter().any(|recipe| Arc::ptr_eq(recipe, &found))
+                && !self.known.lock().contains_key(image);
+            self.late.lock().extend((is_tool && self.service.is_some()).then(|| (image.to_owned(), None)));
+            return Lookup::Found(found);
+        }
+        let mut known = self.known.lock();
+        match known.get(image) {
+            Some(Lookup::Failed { at, .. }) if at.elapsed() > FAILURE_LASTS => {}
+            Some(lookup) => return lookup.clone(),
+            None => {}
+        }
+        let request = || Request { name: image.to_owned(), secrets: secrets() };
+        if self.service.as_ref().is_none_or(|service| service.send(request()).is_err()) {
+            let message = format!("no such image on this machine: \"{image}\" is not in the catalogue");
+            return Lookup::Failed { message, at: Instant::now() };
+        }
+        known.insert(image.to_owned(), Lookup::Pulling);
+        Lookup::Pulling
+    }
+
+    /// Takes the result of a pull. For an image that cannot be had, the packaged program of the same name runs.
+    pub fn answered(&self, (name, pulled): Answer) {
+        let real = pulled.clone().ok();
+        let lookup = match (pulled, recipe_of(&self.packaged, &name)) {
+            (Ok(image), _) => Lookup::Found(Arc::new(ImageSpec::of_image(image, &self.cache))),
+            (Err(Failure::Unavailable(_)), Some(recipe)) => Lookup::Found(recipe),
+            (Err(failure), _) => Lookup::Failed { message: failure.to_string(), at: Instant::now() },
+        };
+        let runs = matches!(lookup, Lookup::Found(_));
+        if self.known.lock().insert(name.clone(), lookup).is_some() && runs {
+            self.late.lock().insert(name, real);
+        }
+    }
+
+    /// What has run for the images that were not known when the cluster started.
+    pub fn late(&self) -> LateImages {
+        self.late.lock().clone()
+    }
+}
+
+fn recipe_of(recipes: &[Arc<ImageSpec>], image: &str) -> Option<Arc<ImageSpec>> {
+    let wanted = normalise(image);
+    recipes.iter().find(|recipe| recipe.images.iter().any(|pattern| matches(&normalise(pattern), &wanted))).cloned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_image_is_requested_once_and_only_an_unavailable_one_falls_back_to_its_packaged_program() {
+        let (service, mut requests) = tokio::sync::mpsc::unbounded_channel();
+        let catalogue = Catalogue::new(vec![]).pulling(PathBuf::new(), Some(service));
+        for (name, failure, is_found) in [
+            ("redis:7", Failure::Unavailable(String::new()), true),
+            ("redis:99", Failure::Missing(String::new()), false),
+            ("redis:8", Failure::Unusable(String::new()), false),
+            ("shop/web:1", Failure::Unavailable(String::new()), false),
+        ] {
+            assert!([(); 2].iter().all(|()| matches!(catalogue.ask(name, Vec::new), Lookup::Pulling)), "{name}");
+            assert_eq!((requests.try_recv().unwrap().name.as_str(), requests.is_empty()), (name, true));
+            catalogue.answered((name.to_owned(), Err(failure)));
+            assert_eq!(matches!(catalogue.ask(name, Vec::new), Lookup::Found(_)), is_found, "{name}");
+        }
+        catalogue.answered(("postgres:16".to_owned(), Err(Failure::Unavailable(String::new()))));
+        assert_eq!(Vec::from_iter(catalogue.late().into_keys()), ["redis:7"], "the other was known from the start");
+    }
+}

@@ -1,0 +1,51 @@
+//! The root file system of a container of a real image: its layers, which all containers share, below a writable one.
+//!
+//! Rule: docs.kernel.org/filesystems/overlayfs.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
+
+use nix::mount::{MntFlags, MsFlags, mount, umount2};
+use rustix::fs::{Mode, OFlags, ResolveFlags, openat2};
+
+use super::config::{Mount, MountKind};
+
+/// The folder of a bundle with what the container has written.
+pub const WRITTEN: &str = "written";
+
+/// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace, and ends with it.
+pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<()> {
+    let [upper, work, empty] = [WRITTEN, "work", "empty"].map(|name| bundle.join(name));
+    [&upper, &work, &empty].into_iter().try_for_each(fs::create_dir_all)?;
+    // An image may have a layer twice, or none; overlayfs allows neither.
+    let topmost = layers.iter().enumerate().filter(|(at, layer)| !layers[at + 1..].contains(layer));
+    let lower = topmost.map(|(_, layer)| layer).rev().chain(layers.is_empty().then_some(&empty));
+    // All options must fit into a page, and a path may have a comma or a colon.
+    let folders = [&upper, &work].into_iter().chain(lower).map(File::open).collect::<io::Result<Vec<File>>>()?;
+    let paths: Vec<String> = folders.iter().map(|folder| format!("/proc/self/fd/{}", folder.as_raw_fd())).collect();
+    // Without `volatile`, the end of each container would wait for a sync of the whole disk.
+    let options =
+        format!("upperdir={},workdir={},lowerdir={},userxattr,volatile", paths[0], paths[1], paths[2..].join(":"));
+    mount(Some("overlay"), root, Some("overlay"), MsFlags::MS_NODEV, Some(&*options)).map_err(|errno| {
+        let needs = "it takes Linux 5.11, and a state directory that is not on overlayfs or NFS itself";
+        io::Error::other(format!("cannot mount the layers of the image with overlayfs ({errno}): {needs}"))
+    })
+}
+
+/// Does nothing if `root` is not mounted.
+pub fn unmount_root(root: &Path) {
+    // If it stays mounted, the removal of the bundle fails.
+    let _ = umount2(root, MntFlags::MNT_DETACH);
+}
+
+/// The mount that keeps a volume which the image declares writable below a read-only root.
+pub fn volume(root: &Path, path: &Path) -> io::Result<Mount> {
+    let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
+    let kind = match openat2(File::open(root)?, path, flags, Mode::empty(), ResolveFlags::IN_ROOT) {
+        Ok(folder) => MountKind::Bind { source: fs::read_link(format!("/proc/self/fd/{}", folder.as_raw_fd()))? },
+        Err(_) => MountKind::Tmpfs { size_bytes: None, mode: 0o755 },
+    };
+    Ok(Mount { target: Path::new("/").join(path), kind, read_only: false })
+}

@@ -1,0 +1,133 @@
+//! The cache of images in the state directory, and the processes that fill it: workers with the ids of the clusters, and for
+//! each cluster a service with the rights of the user.
+
+use std::fs::{self, Permissions};
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::unix::fs::{PermissionsExt, chown};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode, Stdio};
+
+use embedded_images::cache::{self, Cache, worker};
+pub use embedded_images::{Failure, Image, Mirror, Origin, Policy, Puller, Settings};
+use nix::sys::socket::{MsgFlags, recv};
+use serde::{Deserialize, Serialize};
+
+use crate::config::Config;
+use crate::error::{Doing, Error, Result};
+use crate::protocol::{LAYERS, PULL, SUBCOMMAND};
+use crate::{rootless, user_namespace};
+
+/// The cache whose files have the ids of a user namespace, and the one for clusters with the machine's own ids.
+const FOLDERS: [&str; 2] = ["images", "host-images"];
+
+/// Tells a worker that it has to enter the user namespace of root's clusters.
+const MAPPED: &str = "mapped";
+
+/// The folder of the cache that such clusters of this user share.
+pub(crate) fn folder(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
+    let has_own_ids = rootless::is_needed() || user_namespace::is_wanted(host_access);
+    fs::create_dir_all(state_dir)
+        .map_err(|error| Error::StateDir { path: state_dir.into(), reason: error.to_string() })?;
+    Ok(fs::canonicalize(state_dir).doing(|| "find the state directory")?.join(FOLDERS[usize::from(!has_own_ids)]))
+}
+
+/// Opens the cache, and creates it if there is none.
+pub fn cache(state_dir: &Path, host_access: bool) -> Result<Cache> {
+    let folder = folder(state_dir, host_access)?;
+    let (layers, doing) =
+        (cache::layers_in(&folder), || format!("create the cache of images in {}", state_dir.display()));
+    let is_rootless = rootless::is_needed();
+    let program = match is_rootless {
+        true => rootless::prepare(state_dir)?,
+        false => std::env::current_exe().doing(|| "find this program")?,
+    };
+    fs::create_dir_all(&folder)
+        .and_then(|()| fs::set_permissions(&folder, Permissions::from_mode(0o711)))
+        .doing(doing)?;
+    let is_mapped = user_namespace::is_wanted(host_access);
+    if is_rootless {
+        rootless::give(&layers)?;
+    } else {
+        let owner = is_mapped.then_some(user_namespace::FIRST);
+        fs::create_dir_all(&layers)
+            .and_then(|()| fs::set_permissions(&layers, Permissions::from_mode(0o700)))
+            .doing(doing)?;
+        chown(&layers, owner, owner).doing(doing)?;
+    }
+    let worker = move || {
+        let mut command = if is_rootless { rootless::within(&program) } else { Command::new(&program) };
+        command.args([SUBCOMMAND, LAYERS, if is_mapped { MAPPED } else { "" }]).arg(&layers);
+        command
+    };
+    Cache::open(folder, Box::new(worker)).doing(doing)
+}
+
+/// Removes the layers that no cluster or run uses. Returns the bytes that were removed and that remain.
+pub fn clean(state_dir: &Path) -> Result<(u64, u64)> {
+    let mut sums = (0, 0);
+    for (name, host_access) in FOLDERS.into_iter().zip([false, true]) {
+        if state_dir.join(name).exists() {
+            let (removed, left) = cache(state_dir, host_access)?.shrink(0).doing(|| "empty the cache of images")?;
+            sums = (sums.0 + removed, sums.1 + left);
+        }
+    }
+    Ok(sums)
+}
+
+/// Runs this process as a worker of the cache.
+pub(crate) fn work(mut arguments: impl Iterator<Item = String>) -> ExitCode {
+    let (ids, layers) = (arguments.next().unwrap_or_default(), arguments.next().unwrap_or_default());
+    let entered = std::env::set_current_dir(&layers).doing(|| format!("enter {layers}"));
+    match entered.and_then(|()| if ids == MAPPED { user_namespace::become_cluster_root() } else { Ok(()) }) {
+        Ok(()) => worker::main(arguments),
+        Err(error) => {
+            eprintln!("{error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// The argument of the service.
+#[derive(Serialize, Deserialize)]
+struct Service {
+    state_dir: PathBuf,
+    host_access: bool,
+    settings: Settings,
+    /// Of the images that were pulled beforehand. They stay in the cache while the cluster runs.
+    layers: Vec<String>,
+}
+
+/// Starts the service of a cluster that is ready, if it pulls images. The service ends with the cluster.
+pub(crate) fn start_service(config: &Config) -> Result<()> {
+    let Some(settings) = config.pulls.clone() else { return Ok(()) };
+    let doing = || "start the process that pulls images";
+    let layers = config.pulled.values().flatten().flat_map(|image| image.layers.clone()).collect();
+    let service = Service { state_dir: config.state_dir.clone(), host_access: config.host_access, settings, layers };
+    let cluster = OwnedFd::from(UnixStream::connect(config.paths().pull_socket()).doing(doing)?);
+    let mut command = tokio::process::Command::new(std::env::current_exe().doing(doing)?);
+    command.args([SUBCOMMAND, PULL, &serde_json::to_string(&service).doing(doing)?]);
+    command.stdin(cluster).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).spawn().map(drop).doing(doing)
+}
+
+/// Runs this process as the service. Its standard input is the connection to the cluster, which reports its end.
+pub(crate) fn serve(argument: &str) -> Result<()> {
+    let doing = || "pull images for a cluster";
+    let service: Service = serde_json::from_str(argument).doing(doing)?;
+    let cluster = UnixStream::from(std::io::stdin().as_fd().try_clone_to_owned().doing(doing)?);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().doing(doing)?;
+    let cache = cache(&service.state_dir, service.host_access)?;
+    let _leases = runtime.block_on(cache.lease(&service.layers)).doing(doing)?;
+    // Most clusters never ask, and an archive may take long to open.
+    if recv(cluster.as_raw_fd(), &mut [0], MsgFlags::MSG_PEEK).doing(doing)? == 0 {
+        return Ok(());
+    }
+    let served = runtime.block_on(async {
+        let puller = Puller::new(service.settings, cache, &[]).await.doing(doing)?;
+        let cluster = cluster.set_nonblocking(true).and_then(|()| tokio::net::UnixStream::from_std(cluster));
+        embedded_images::service::serve(&puller, cluster.doing(doing)?).await.doing(doing)
+    });
+    // A thread may be waiting for a lock.
+    runtime.shutdown_background();
+    served
+}

@@ -1,0 +1,171 @@
+//! What follows from the images that a run has got: a deployment that cannot start for lack of one, and failures that come from
+//! a packaged program or from a cluster without a way out. Pure.
+
+use crate::release::Release;
+use crate::setup::System;
+use gauntlet_cluster::images;
+use gauntlet_cluster::startup::{Problem, Workload};
+use gauntlet_core::Error;
+use gauntlet_core::finding::StartupCause;
+use gauntlet_core::manifests::list;
+use gauntlet_core::proposal::official_image_meant;
+use gauntlet_core::supply::{Supplies, Supply};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+/// The ways to run an image that cannot be had.
+pub(crate) const WAYS_OUT: [&str; 3] = [
+    "give the image to the run: --image-archive FILE, from `docker save`; or --image NAME=OTHER",
+    "or let the run pull it: --pull missing, `docker login`, --registry-mirror, --registry-ca, --insecure-registry",
+    "or test only the manifests, with a listener in its place: --stand-ins",
+];
+
+/// What shells and the runtime say of a command or a file that is not there.
+const ABSENT: [&str; 4] =
+    [": not found", "command not found", "executable file not found", "no such file or directory"];
+
+/// The supplies of the images that these objects of a system run under their own names.
+pub(crate) fn used(all: &Supplies, system: &System, objects: &[Value]) -> Supplies {
+    let names =
+        objects.iter().flat_map(images::names).filter(|name| !images::has_stand_in(name, &system.contract.images));
+    names.filter_map(|name| Some((name.to_owned(), all.get(name)?.clone()))).collect()
+}
+
+/// A problem for each container whose image does not exist.
+pub(crate) fn missing(release: &Release) -> Vec<Problem> {
+    let of = |object: &Value, container: &Value| {
+        let image = container["image"].as_str()?;
+        let Supply::Missing { message } = release.system.supplies.get(image)? else { return None };
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
+        Some(Problem {
+            workload: Workload::new(text(&object["kind"]), namespace, text(&object["metadata"]["name"])),
+            pod: None,
+            container: Some(text(&container["name"])),
+            cause: StartupCause::Image {
+                image: image.to_owned(),
+                reason: "ErrImagePull".to_owned(),
+                message: message.clone(),
+            },
+        })
+    };
+    release.objects.iter().flat_map(|object| images::containers(object).filter_map(move |it| of(object, it))).collect()
+}
+
+/// The error for images that cannot be had and that pods need.
+pub(crate) fn unavailable(release: &Release) -> Option<Error> {
+    // A contract with packaged programs has chosen what runs, and may leave out a job that only runs on a schedule.
+    let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
+    let started = release.objects.iter().filter(|object| !is_left_out(object) && object["spec"]["replicas"] != 0);
+    let line = |name: &str| {
+        let (Supply::Unavailable { message } | Supply::Unusable { message }) = release.system.supplies.get(name)?
+        else {
+            return None;
+        };
+        let meant =
+            official_image_meant(name).map(|official| format!("; did you mean {official}?")).unwrap_or_default();
+        Some(format!("cannot run the image {name}: {message}{meant}"))
+    };
+    let lines: Vec<String> =
+        started.flat_map(images::names).collect::<BTreeSet<_>>().into_iter().filter_map(line).collect();
+    (!lines.is_empty()).then(|| WAYS_OUT.into_iter().fold(Error::harness(lines.join("\n")), Error::hint))
+}
+
+/// A container that does not start, and what is known of it.
+pub(crate) struct Failing<'a> {
+    /// Its specification.
+    pub container: &'a Value,
+    pub supply: &'a Supply,
+    /// Its last log lines, and the message of the kubelet.
+    pub lines: &'a [String],
+    /// The names outside of the cluster that its pod has looked for.
+    pub missed_hosts: &'a [String],
+}
+
+impl Failing<'_> {
+    /// Why its failure says nothing about the deployment, whose manifests are `objects`. A contract that asks for packaged
+    /// programs is judged with them.
+    pub fn excuse(&self, objects: &[Value]) -> Option<Error> {
+        if matches!(self.supply, Supply::Packaged { because: None, .. }) {
+            return None;
+        }
+        let last = self.lines.iter().map(|line| format!("\n  {line}")).collect::<String>();
+        if let Some(host) = self.outside_host(objects) {
+            return Some(Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}"))
+                .hint(format!("let pods reach it: --allow-host {host}:PORT, or --allow-host {host}:PORT=OTHER:PORT for another server")));
+        }
+        let image = self.container["image"].as_str().unwrap_or_default();
+        let error = Error::harness(format!(
+            "a packaged program runs for {image}, and lacks a command or a file that the image may have{last}"
+        ));
+        let is_packaged = matches!(self.supply, Supply::Packaged { .. });
+        (is_packaged && self.lacks_file()).then(|| WAYS_OUT[..2].iter().copied().fold(error, Error::hint))
+    }
+
+    fn outside_host(&self, objects: &[Value]) -> Option<String> {
+        // `db.shpo` is a Service with a wrong namespace.
+        let is_service =
+            |name: &str| objects.iter().any(|it| it["kind"] == "Service" && it["metadata"]["name"] == name);
+        let is_outside =
+            |host: &&String| host.split_once('.').is_none_or(|(first, rest)| rest.contains('.') || !is_service(first));
+        let named = self
+            .missed_hosts
+            .iter()
+            .filter(is_outside)
+            .max_by_key(|host| self.lines.iter().any(|line| line.contains(*host)));
+        named.cloned().or_else(|| self.unreachable_address().map(|address| address.to_string()))
+    }
+
+    /// An address needs no lookup. Only those outside of the cluster have no route.
+    fn unreachable_address(&self) -> Option<Ipv4Addr> {
+        let line = self.lines.iter().find(|line| line.to_lowercase().contains("network is unreachable"))?;
+        let settings = ["env", "command", "args"].map(|field| self.container[field].to_string()).concat();
+        let words =
+            [line, &settings].into_iter().flat_map(|text| text.split(|c: char| !c.is_ascii_digit() && c != '.'));
+        let mut addresses = words.filter_map(|word| word.trim_end_matches('.').parse::<Ipv4Addr>().ok());
+        addresses.find(|address| !address.is_loopback() && !address.is_unspecified())
+    }
+
+    /// What is absent from a volume is absent with every image.
+    fn lacks_file(&self) -> bool {
+        let mounts: Vec<&str> =
+            list(self.container, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str()).collect();
+        let of_image = self.lines.iter().filter(|line| !mounts.iter().any(|path| line.contains(path)));
+        of_image.map(|line| line.to_lowercase()).any(|line| ABSENT.iter().any(|words| line.contains(words)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_failure_is_excused_by_a_host_outside_or_by_what_a_packaged_program_lacks() {
+        let real = Supply::Real { digest: String::new(), source: String::new() };
+        let packaged = |because: Option<&str>| Supply::Packaged { version: None, because: because.map(str::to_owned) };
+        let container =
+            json!({"image": "redis:7", "args": ["192.0.2.7"], "volumeMounts": [{"mountPath": "/settings"}]});
+        let objects = [json!({"kind": "Service", "metadata": {"name": "db"}})];
+        for (supply, line, host, expected) in [
+            (&real, "sh: gosu: not found", None, None),
+            (&real, "cannot log in", Some("login.example"), Some("looked for login.example")),
+            (&real, "unknown host", Some("db.shpo"), None),
+            (&real, "connect: Network is unreachable", None, Some("looked for 192.0.2.7")),
+            (&packaged(Some("offline")), "sh: gosu: not found", None, Some("lacks a command")),
+            (&packaged(Some("offline")), "/settings/a.conf: No such file or directory", None, None),
+            (&packaged(Some("offline")), "bad directive", None, None),
+            (&packaged(None), "sh: gosu: not found", Some("login.example"), None),
+        ] {
+            let (lines, missed_hosts) = (&[line.to_owned()], &Vec::from_iter(host.map(str::to_owned)));
+            let found =
+                Failing { container: &container, supply, lines, missed_hosts }.excuse(&objects).map(|it| it.message);
+            assert_eq!(
+                found.as_ref().map(|it| expected.is_some_and(|words| it.contains(words))),
+                expected.map(|_| true),
+                "{found:?}"
+            );
+        }
+    }
+}

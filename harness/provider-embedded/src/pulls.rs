@@ -1,0 +1,183 @@
+//! Gets the images of a deployment before its first cluster starts.
+
+use super::convert_error;
+use futures::future::join_all;
+use gauntlet_cluster::host::programs;
+use gauntlet_cluster::images::{self, pod_spec_path};
+use gauntlet_cluster::notice::notice;
+use gauntlet_core::contract::workload::Image as Entry;
+use gauntlet_core::manifests::list;
+use gauntlet_core::proposal::{is_at_hand, is_packaged};
+use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::{Error, bytes};
+use gauntlet_embedded::Catalogue;
+use gauntlet_embedded::images::{Failure, Image, Puller, Settings, cache};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::path::Path;
+use std::time::Duration;
+
+const PROGRESS_EVERY: Duration = Duration::from_secs(3);
+
+/// Images by name, each with the contents of the pull secrets of its pods.
+#[derive(Default)]
+pub struct Wanted(BTreeMap<String, Vec<String>>);
+
+impl Wanted {
+    /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
+    pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
+        // Whether such a stand-in runs depends on what is installed later.
+        let is_replaced = |name: &&str| {
+            images::entry(name, entries).is_some_and(|it| it.stand_in().is_some() && it.program.is_none())
+        };
+        for object in objects {
+            for name in images::names(object).filter(|name| !is_replaced(name)) {
+                self.0.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
+            }
+        }
+    }
+}
+
+/// The pull secrets of an object's pods, or else of their service account, as far as the manifests have them.
+fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
+    let Some(spec) = pod_spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
+    let find = |kind: &str, name: &str| {
+        let is_it = |it: &&Value| it["kind"] == kind && it["metadata"]["name"] == name;
+        objects.iter().filter(is_it).find(|it| it["metadata"]["namespace"] == object["metadata"]["namespace"])
+    };
+    let account = find("ServiceAccount", spec["serviceAccountName"].as_str().unwrap_or("default"));
+    let holder = account.filter(|_| list(spec, "imagePullSecrets").next().is_none()).unwrap_or(spec);
+    let secrets = list(holder, "imagePullSecrets").filter_map(|it| find("Secret", it["name"].as_str()?));
+    let content = |secret: &Value, key: &str| match secret["stringData"][key].as_str() {
+        Some(text) => Some(text.to_owned()),
+        None => String::from_utf8(bytes::decode(secret["data"][key].as_str()?).ok()?).ok(),
+    };
+    secrets
+        .filter_map(|secret| content(secret, ".dockerconfigjson").or_else(|| content(secret, ".dockercfg")))
+        .collect()
+}
+
+/// The result for each wanted image. The layers stay in the cache as long as this exists.
+pub(crate) struct Pulled {
+    /// `None` if no image can be had.
+    pub settings: Option<Settings>,
+    images: BTreeMap<String, Result<Image, Failure>>,
+    _puller: Option<Puller>,
+}
+
+impl Pulled {
+    /// # Errors
+    /// The cache cannot be used. Invalid input: an archive, or an image in it, is damaged or unsafe.
+    pub async fn of(
+        Wanted(wanted): Wanted,
+        settings: Settings,
+        state_dir: &Path,
+        host_access: bool,
+    ) -> Result<Self, Error> {
+        if !settings.has_source() {
+            let none = || {
+                Err(Failure::Unavailable("the contract has `packagedPrograms`, and there is none for it".to_owned()))
+            };
+            return Ok(Self {
+                settings: None,
+                images: wanted.into_keys().map(|name| (name, none())).collect(),
+                _puller: None,
+            });
+        }
+        let (cache, names) =
+            (cache(state_dir, host_access).map_err(convert_error)?, Vec::from_iter(wanted.keys().cloned()));
+        let puller =
+            Puller::new(settings.clone(), cache, &names).await.map_err(|failure| Error::input(failure.to_string()))?;
+        if !names.is_empty() && !settings.archives.is_empty() && !names.iter().any(|name| puller.is_archived(name)) {
+            let archived = Some(puller.archived().collect::<Vec<_>>().join(", ")).filter(|names| !names.is_empty());
+            let archived =
+                archived.unwrap_or_else(|| "only images without a name; save them by name, not by id".to_owned());
+            notice(format!("warning: no image of the deployment is in an archive; they have: {archived}"));
+        }
+        let pulls =
+            join_all(wanted.iter().map(async |(name, secrets)| (name.clone(), puller.pull(name, secrets).await)));
+        let images: BTreeMap<_, _> = tokio::select! {
+            images = pulls => images.into_iter().collect(),
+            never = show_progress(&puller) => match never {},
+        };
+        puller.shrink().map_err(|error| Error::harness(format!("cannot shrink the cache of images: {error}")))?;
+        for (name, pulled) in images.iter().filter(|(name, _)| puller.is_archived(name)) {
+            if let Err(Failure::Unusable(why)) = pulled {
+                return Err(Error::input(format!("the archive's image {name} cannot be used: {why}"))
+                    .hint("save it again if it is damaged; otherwise build it without what is named"));
+            }
+        }
+        Ok(Self { settings: Some(settings), images, _puller: Some(puller) })
+    }
+
+    /// The images that run as themselves.
+    pub fn real(&self) -> Vec<String> {
+        self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// What a cluster runs for the images that `entries` give no stand-in: the image, or with `None` its packaged program.
+    pub fn for_cluster(&self, entries: &[Entry]) -> BTreeMap<String, Option<Image>> {
+        let runs = |(name, pulled): (&String, &Result<Image, Failure>)| match pulled {
+            Ok(image) => Some((name.clone(), Some(image.clone()))),
+            Err(failure) => self.is_packaged(name, failure).then(|| (name.clone(), None)),
+        };
+        self.images.iter().filter(|(name, _)| !images::has_stand_in(name, entries)).filter_map(runs).collect()
+    }
+
+    /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.
+    fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
+        let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
+        let has_recipe = || is_at_hand(name) || Catalogue::new(vec![]).find(name).is_some();
+        matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
+    }
+
+    pub async fn supplies(&self) -> Supplies {
+        let supply = async |name: &str, pulled: Result<Image, Failure>| match pulled {
+            Ok(image) => Supply::Real { digest: image.digest, source: image.origin.to_string() },
+            Err(failure) if self.is_packaged(name, &failure) => Supply::Packaged {
+                version: programs::packaged_version(name).await,
+                because: self.settings.as_ref().filter(|settings| settings.asks_engines).map(|_| failure.to_string()),
+            },
+            Err(Failure::Missing(message)) => Supply::Missing { message },
+            Err(Failure::Unavailable(message)) => Supply::Unavailable { message },
+            Err(Failure::Unusable(message)) => Supply::Unusable { message },
+        };
+        let mut supplies = Supplies::new();
+        for (name, pulled) in &self.images {
+            supplies.insert(name.clone(), supply(name, pulled.clone()).await);
+        }
+        supplies
+    }
+}
+
+async fn show_progress(puller: &Puller) -> Infallible {
+    loop {
+        tokio::time::sleep(PROGRESS_EVERY).await;
+        match puller.progress() {
+            (_, 0) => notice("waiting for images"),
+            (read, all) => notice(format!("getting images: {:.1} of {:.1} MB", read as f64 / 1e6, all as f64 / 1e6)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn pull_secrets_are_those_of_the_pod_or_else_of_its_account_in_its_own_namespace() {
+        let at = |namespace: &str, name: &str| json!({"namespace": namespace, "name": name});
+        let objects = [
+            json!({"kind": "Secret", "metadata": at("market", "own"), "stringData": {".dockerconfigjson": "foreign"}}),
+            json!({"kind": "Secret", "metadata": at("shop", "own"), "stringData": {".dockerconfigjson": "own"}}),
+            json!({"kind": "Secret", "metadata": at("shop", "shared"), "data": {".dockercfg": "c2hhcmVk"}}),
+            json!({"kind": "ServiceAccount", "metadata": at("shop", "default"), "imagePullSecrets": [{"name": "shared"}]}),
+        ];
+        for (spec, expected) in [(json!({"imagePullSecrets": [{"name": "own"}]}), "own"), (json!({}), "shared")] {
+            let pod = json!({"kind": "Pod", "metadata": at("shop", "web"), "spec": spec});
+            assert_eq!(pull_secrets(&pod, &objects), [expected]);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Arguments that say where the images of a deployment come from, and which hosts their programs may reach.
+
+use clap::Args;
+use gauntlet_core::Error;
+use gauntlet_provider_embedded::{AllowedHost, Mirror, Policy, Settings};
+use std::path::PathBuf;
+
+pub const IMAGES: &str = "Images";
+
+/// Sets the default of `--pull`.
+const PULL_VARIABLE: &str = "GAUNTLET_PULL";
+
+/// The limit of the cache of images, in MiB.
+const CACHE_VARIABLE: &str = "GAUNTLET_IMAGE_CACHE_MIB";
+
+#[derive(Debug, Default, Args)]
+pub struct ImageArgs {
+    /// Images from `docker save`, or an OCI layout
+    ///
+    /// Can be repeated. A file may be compressed with gzip or zstd.
+    #[arg(long, help_heading = IMAGES, value_name = "PATH")]
+    pub image_archive: Vec<PathBuf>,
+
+    /// When to ask registries: missing (default), always, never
+    ///
+    /// GAUNTLET_PULL sets the default. Unless it is `always`, images of the local Docker or Podman and of the cache come first.
+    #[arg(long, help_heading = IMAGES, value_name = "WHEN", hide_short_help = true)]
+    pub pull: Option<Policy>,
+
+    /// Ask a mirror before its registry (can be repeated)
+    #[arg(long, help_heading = IMAGES, value_name = "REGISTRY=HOST[/PATH]", hide_short_help = true)]
+    pub registry_mirror: Vec<Mirror>,
+
+    /// Trust the certificate authorities in a PEM file for registries (can be repeated)
+    #[arg(long, help_heading = IMAGES, value_name = "FILE", hide_short_help = true)]
+    pub registry_ca: Vec<PathBuf>,
+
+    /// Use plain HTTP for a registry (can be repeated)
+    #[arg(long, help_heading = IMAGES, value_name = "HOST[:PORT]", hide_short_help = true)]
+    pub insecure_registry: Vec<String>,
+
+    /// Let pods reach a TCP port of a host outside of the cluster (can be repeated)
+    ///
+    /// With HOST:PORT=OTHER:PORT another server answers for it, such as one on this machine.
+    #[arg(long, help_heading = IMAGES, value_name = "HOST:PORT", hide_short_help = true)]
+    pub allow_host: Vec<AllowedHost>,
+}
+
+impl ImageArgs {
+    /// Where images come from. If `is_packaged`, that is only archives, unless `--pull` is given.
+    ///
+    /// # Errors
+    /// A variable is invalid, or a file does not exist.
+    pub fn settings(&self, is_packaged: bool) -> Result<Settings, Error> {
+        let is_packaged = is_packaged && self.pull.is_none();
+        let default = if is_packaged { Policy::Never } else { variable(PULL_VARIABLE)?.unwrap_or(Policy::Missing) };
+        if let Some(absent) = self.image_archive.iter().chain(&self.registry_ca).find(|path| !path.exists()) {
+            return Err(Error::input(format!("{} does not exist", absent.display())));
+        }
+        let defaults = Settings::default();
+        Ok(Settings {
+            policy: self.pull.unwrap_or(default),
+            archives: self.image_archive.clone(),
+            asks_engines: !is_packaged,
+            mirrors: self.registry_mirror.clone(),
+            insecure: self.insecure_registry.clone(),
+            authorities: self.registry_ca.clone(),
+            cache_limit: variable::<u32>(CACHE_VARIABLE)?.map_or(defaults.cache_limit, |mib| u64::from(mib) << 20),
+        })
+    }
+}
+
+fn variable<T: std::str::FromStr<Err: std::fmt::Display>>(name: &str) -> Result<Option<T>, Error> {
+    let text = std::env::var_os(name).filter(|text| !text.is_empty()).map(|text| text.to_string_lossy().into_owned());
+    text.map(|text| text.parse().map_err(|why| Error::input(format!("{name} is `{text}`: {why}")))).transpose()
+}
+
+/// Parses `NAME=IMAGE`.
+pub fn replacement(text: &str) -> Result<(String, String), String> {
+    let parts = text.split_once('=').filter(|(name, image)| !name.is_empty() && !image.is_empty());
+    parts.map(|(name, image)| (name.to_owned(), image.to_owned())).ok_or_else(|| "expected NAME=IMAGE".to_owned())
+}

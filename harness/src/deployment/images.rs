@@ -1,0 +1,52 @@
+//! What the command line puts in place of a deployment's images: other images, and stand-ins.
+
+use gauntlet_cluster::images::{names, without_tag};
+use gauntlet_core::contract::workload::{Image, ImageSource};
+use gauntlet_core::proposal::{add_stand_ins, short_name};
+use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::{Error, suggest};
+use gauntlet_engine::setup::System;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// The system with the images of `--image NAME=IMAGE`. Its previous release keeps its own.
+///
+/// # Errors
+/// The manifests do not render, or have no image of such a name.
+pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> Result<System, Error> {
+    for (name, image) in replacements {
+        let used: BTreeSet<&str> = system.render().await?.objects.iter().flat_map(names).map(without_tag).collect();
+        let is_meant = |used: &&&str| without_tag(name) == name && short_name(used) == short_name(name);
+        let entry = |used: &&str| Image::new((*used).to_owned(), ImageSource::Image(image.clone()));
+        let entries: Vec<Image> = used.iter().filter(is_meant).map(entry).collect();
+        if entries.is_empty() {
+            let error =
+                Error::input(format!("--image: `{name}` is not the name, without a tag, of an image of the manifests"));
+            let all =
+                || format!("name one of these, without a tag: {}", Vec::from_iter(used.iter().copied()).join(", "));
+            return Err(error.hint(suggest::sentence(name, used.iter().copied()).unwrap_or_else(all)));
+        }
+        let images = &mut Arc::make_mut(&mut system.contract).images;
+        images.retain(|known| entries.iter().all(|entry| entry.name.value != known.name.value));
+        images.splice(..0, entries);
+    }
+    Ok(system)
+}
+
+/// The system and its previous release with a listener for each image that cannot be had.
+pub async fn with_stand_ins(mut system: System, supplies: &Supplies) -> System {
+    let lacking = supplies.iter().filter(|(_, it)| matches!(it, Supply::Unavailable { .. } | Supply::Missing { .. }));
+    let lacking: BTreeSet<&str> = lacking.map(|(name, _)| name.as_str()).collect();
+    if let Some(previous) = &mut system.previous {
+        add(Arc::make_mut(previous), &lacking).await;
+    }
+    add(&mut system, &lacking).await;
+    system
+}
+
+async fn add(system: &mut System, names: &BTreeSet<&str>) {
+    // The run reports an overlay that does not render.
+    let Ok(objects) = system.render().await.map(|rendered| rendered.objects.clone()) else { return };
+    let remark = add_stand_ins(Arc::make_mut(&mut system.contract), &objects, names);
+    system.remarks.extend(remark);
+}
