@@ -66,6 +66,26 @@ jobs:
           name: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
           path: gauntlet-reports
           if-no-files-found: warn
+  # The bundled systems with the official images of their stores and tools, in place of packaged programs.
+  official-images:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [cordum, gorax, kosmos, nexus, volundr]
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo build --locked --package gauntlet
+      - run: sudo target/debug/gauntlet run ${{ matrix.system }} --pull missing --report gauntlet-reports
+      - if: always()
+        run: sudo chown --recursive "$USER" gauntlet-reports
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: gauntlet-official-images-${{ matrix.system }}
+          path: gauntlet-reports
+          if-no-files-found: warn
   # What else .ci/run leaves out: every mutant, faults that have no effect, the agent's image, another scanner for secrets,
   # scenarios with faults as an ordinary user, and the slow tests of the other crates.
   slow-tests:
