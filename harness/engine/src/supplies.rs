@@ -93,7 +93,7 @@ impl Failing<'_> {
         let last = self.lines.iter().map(|line| format!("\n  {line}")).collect::<String>();
         if let Some(host) = self.outside_host(objects) {
             return Some(Error::harness(format!("it has looked for {host}, which is outside of the cluster{last}"))
-                .hint(format!("let pods reach it: --allow-host {host}:PORT, or --allow-host {host}:PORT=OTHER:PORT for another server")));
+                .hint(format!("if this machine reaches it, let pods do so: --allow-host {host}:PORT; or name another server: --allow-host {host}:PORT=OTHER:PORT")));
         }
         let image = self.container["image"].as_str().unwrap_or_default();
         let error = Error::harness(format!(

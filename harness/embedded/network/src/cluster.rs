@@ -23,7 +23,7 @@ use crate::address::{
     CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, SERVICE_NETWORK,
     SERVICE_PREFIX, pod_mac,
 };
-use crate::egress::{self, AllowedHost, Egress};
+use crate::egress::{AllowedHost, Egress};
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
 use crate::ipam::Pool;
@@ -246,7 +246,7 @@ impl ClusterNetwork {
             self.shared.socket.lock().add_address(LOOPBACK, address)?;
         }
         let listener = self.listen(SocketAddr::from((address, allowed.port))).await?;
-        tokio::spawn(egress::relay(listener, allowed.target.clone()));
+        tokio::spawn(self.shared.egress.clone().relay(listener, allowed.clone()));
         Ok(())
     }
 

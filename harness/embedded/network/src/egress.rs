@@ -8,14 +8,17 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::str::FromStr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinSet;
 
 /// The addresses of allowed names follow this one. The range is for tests of networks (RFC 2544).
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 1);
+
+/// An error such as a lack of file descriptors would otherwise repeat at once.
+const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// How many names are recorded for one pod.
 const MOST_NAMES: usize = 8;
@@ -66,6 +69,8 @@ pub struct Egress {
     addresses: Arc<Mutex<HashMap<String, Ipv4Addr>>>,
     /// By the namespace and name of a pod.
     missed: Arc<Mutex<HashMap<[String; 2], BTreeSet<String>>>>,
+    /// The allowed hosts whose last connection from this machine has failed.
+    unreachable: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Egress {
@@ -89,28 +94,37 @@ impl Egress {
         }
     }
 
-    /// The names outside of the cluster that a pod has asked DNS for, and that are not allowed.
+    /// The names outside of the cluster that a pod has asked DNS for and that are not allowed; and the allowed hosts that this
+    /// machine cannot reach, whichever pod has tried.
     pub fn missed(&self, namespace: &str, pod: &str) -> Vec<String> {
-        self.missed.lock().get(&[namespace, pod].map(str::to_owned)).into_iter().flatten().cloned().collect()
+        let asked = self.missed.lock().get(&[namespace, pod].map(str::to_owned)).cloned().unwrap_or_default();
+        asked.union(&self.unreachable.lock()).cloned().collect()
     }
-}
 
-/// Relays the connections of a listener to `target`, from the network namespace of this process.
-pub(crate) async fn relay(listener: TcpListener, target: String) {
-    let mut connections = JoinSet::new();
-    loop {
-        tokio::select! {
-            Ok((mut pod, _)) = listener.accept() => {
-                let target = target.clone();
-                connections.spawn(async move {
-                    match TcpStream::connect(&target).await {
-                        Ok(mut host) => drop(tokio::io::copy_bidirectional(&mut pod, &mut host).await),
-                        Err(error) => tracing::warn!("the allowed host {target} cannot be reached: {error}"),
-                    }
-                });
+    /// Relays the connections of a listener to an allowed host, from the network namespace of this process.
+    pub(crate) async fn relay(self, listener: TcpListener, allowed: AllowedHost) {
+        loop {
+            match listener.accept().await {
+                Ok((pod, _)) => drop(tokio::spawn(self.clone().connect(pod, allowed.clone()))),
+                Err(error) => {
+                    tracing::warn!("cannot accept a connection to {allowed}: {error}");
+                    tokio::time::sleep(ACCEPT_AGAIN_AFTER).await;
+                }
             }
-            Some(_) = connections.join_next() => {}
-            else => tokio::task::yield_now().await,
+        }
+    }
+
+    async fn connect(self, mut pod: TcpStream, allowed: AllowedHost) {
+        match TcpStream::connect(&allowed.target).await {
+            Ok(mut host) => {
+                self.unreachable.lock().remove(&allowed.host);
+                // Either side may reset its connection.
+                let _ = tokio::io::copy_bidirectional(&mut pod, &mut host).await;
+            }
+            Err(error) => {
+                tracing::warn!("the allowed host {allowed} cannot be reached: {error}");
+                self.unreachable.lock().insert(allowed.host);
+            }
         }
     }
 }
