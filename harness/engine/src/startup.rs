@@ -237,14 +237,10 @@ impl Start<'_> {
         let mut results = Vec::new();
         for (problem, outcome) in all {
             let mut log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-            if problem
-                .pod_in(&snapshot)
-                .zip(problem.container.as_ref())
-                .is_some_and(|(pod, name)| ready::was_oom_killed(pod, name))
-            {
+            let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
+            if place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name)) {
                 log.push("(OOMKilled: it has reached its memory limit)".to_owned());
-            }
-            if let Some(error) = self.excuse(&problem, &snapshot, &log).await {
+            } else if let Some(error) = self.excuse(&problem, &snapshot, &log).await {
                 return NotUp::Error(error.doing(does_not_start(&problem.workload)));
             }
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
@@ -412,9 +408,9 @@ fn result(
     problem: Problem,
     outcome: Outcome,
     log: Vec<String>,
-    (may_be_too_early, delays): (bool, Vec<Delay>),
+    late: (bool, Vec<Delay>),
 ) -> CheckResult {
-    let Workload { kind, namespace, name, .. } = problem.workload;
+    let Workload { kind, namespace, name, .. } = problem.workload.clone();
     let mut promised = deployment.workloads().filter(|workload| {
         (workload.kind.as_str(), &workload.namespace.value, &workload.name.value) == (&kind, &namespace, &name)
     });
@@ -425,8 +421,13 @@ fn result(
     let name_of_check = if kind == "Job" { names::JOB_ENDS } else { names::WORKLOAD_STARTS };
     let check = Check::new(scenario, name_of_check, promise);
     let check = check.about(Subject::workload(name)).when(Situation::NoFault);
+    check.with_outcome(outcome, not_started(problem, log, late))
+}
+
+/// The finding of a problem, with the container's last log lines and the delays of the cluster that it has met.
+pub fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
     let Problem { pod, container, cause, .. } = problem;
-    let finding = Finding::NotStarted {
+    Finding::NotStarted {
         pod,
         container,
         cause: Box::new(cause),
@@ -434,8 +435,7 @@ fn result(
         may_be_too_early,
         delays: delays.into(),
         invented: [].into(),
-    };
-    check.with_outcome(outcome, finding)
+    }
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::finding::{Delay, NotObserved, StartupCause};
+use gauntlet_core::finding::{NotObserved, StartupCause};
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::{MistakeKind, Refusals};
 use gauntlet_core::manifests::endpoint::{self, Endpoint, Members};
@@ -28,7 +28,7 @@ use gauntlet_core::{
     Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, conformance, expectation, lint, names,
 };
 use gauntlet_engine::invented::unless_invented;
-use gauntlet_engine::startup::{self, last_lines};
+use gauntlet_engine::startup::{self, last_lines, not_started};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
@@ -255,19 +255,6 @@ fn settled(jobs: &[Workload], snapshot: &Snapshot, now: Timestamp) -> Result<Set
         unmet if unmet.is_empty() => Ok(Settled::InOrder),
         _ if jobs.iter().any(|job| job.has_failed(snapshot)) => Ok(Settled::Failed),
         unmet => Err(unmet.join("; ")),
-    }
-}
-
-fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
-    let Problem { pod, container, cause, .. } = problem;
-    Finding::NotStarted {
-        pod,
-        container,
-        cause: Box::new(cause),
-        log,
-        may_be_too_early,
-        delays: delays.into(),
-        invented: [].into(),
     }
 }
 

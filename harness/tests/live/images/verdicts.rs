@@ -22,7 +22,7 @@ pub fn an_image_that_crashes_fails_with_its_log() {
 }
 
 pub fn an_image_that_exceeds_its_memory_limit_fails_with_that_cause() {
-    let place = with_script("text=x; while true; do text=$text$text; done");
+    let place = with_script("nc metrics.shop.example 1 || true; text=x; while true; do text=$text$text; done");
     let web = deployment("web", json!({"image": "shop/web:1", "resources": {"limits": {"memory": "32Mi"}}}));
     assert_says(&run(&place, &[web], &["--image-archive", "layout"]), 1, &["OOMKilled"]);
 }
@@ -45,6 +45,9 @@ pub fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it
     let web = [deployment("web", json!({"image": "shop/web:1"}))];
     let says = ["looked for login.shop.example, which is outside of the cluster", "--allow-host"];
     assert_says(&run(&place, &web, &["--image-archive", "layout"]), 3, &says);
+
+    let closed = ["--image-archive", "layout", "--allow-host", "login.shop.example:7000=127.0.0.1:1"];
+    assert_says(&run(&place, &web, &closed), 3, &says);
 
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let allowed = format!("login.shop.example:7000={}", server.local_addr().unwrap());
