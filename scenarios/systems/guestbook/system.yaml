@@ -45,7 +45,7 @@ promises:
 prerequisites:
   namespaces: [guestbook]
 
-# The embedded cluster pulls no images. In `production` the followers are real.
+# No image is pulled. In `production` the followers are real.
 images:
   - name: us-docker.pkg.dev/google-samples/containers/gke/gb-frontend
     runs: {listener: [80]}

@@ -155,7 +155,7 @@ prerequisites:
       # In canary only the Rollout uses it, which is not seen as something that runs pods: that overlay brings its own.
       overlays: [production, printed, staging]
 
-# Images of the system are not public: the programs in standins/ run in their place. The embedded cluster pulls none of the others, so
+# Images of the system are not public: the programs in standins/ run in their place. None of the others is pulled either, so
 # stand-ins answer on their ports where it has neither the program itself, as those of PostgreSQL, NATS and Prometheus, nor one
 # that speaks the same protocol.
 images:

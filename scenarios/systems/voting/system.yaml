@@ -43,7 +43,7 @@ promises:
 prerequisites:
   namespaces: [voting]
 
-# The embedded cluster pulls no images. A job stands for a vote, but goes to PostgreSQL directly and not through Redis.
+# No image is pulled. A job stands for a vote, but goes to PostgreSQL directly and not through Redis.
 images:
   - name: dockersamples/examplevotingapp_vote
     runs: {listener: [80]}
