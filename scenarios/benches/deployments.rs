@@ -135,7 +135,7 @@ fn running_on(pod: &Arc<k8s_openapi::api::core::v1::Pod>) -> Option<&str> {
 
 fn kubectl_drain(kubeconfig: &Path, node: &str) -> Result<()> {
     let seconds = DRAINED_WITHIN.as_secs();
-    let ended = Command::new("kubectl")
+    let ended = Command::new(gauntlet_cluster::host::programs::find("kubectl").unwrap_or_else(|| "kubectl".into()))
         .arg("--kubeconfig")
         .arg(kubeconfig)
         .args(["drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force"])

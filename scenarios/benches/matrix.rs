@@ -126,7 +126,7 @@ async fn place(cluster: &dyn Cluster) -> Result<Vec<Member>> {
 }
 
 fn kubectl_exec(kubeconfig: &std::path::Path, from: &Member, target: &Target) -> Result<()> {
-    let ended = Command::new("kubectl")
+    let ended = Command::new(gauntlet_cluster::host::programs::find("kubectl").unwrap_or_else(|| "kubectl".into()))
         .arg("--kubeconfig")
         .arg(kubeconfig)
         .args(["exec", "-n", &from.namespace, &from.pod, "-c", &from.container, "--", "/gauntlet", "agent", "probe"])

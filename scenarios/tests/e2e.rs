@@ -199,9 +199,7 @@ fn part_trial(part: &'static Part, earlier: usize, capacity: Arc<Capacity>) -> T
 fn needs_no_cluster(scenario: &dyn Scenario) -> bool {
     let found = systems::load(parts::ALL[0].system).ok();
     let deployment = found.as_ref().and_then(|found| found.contract.deployment(None));
-    deployment.is_some_and(|deployment| {
-        scenario.check_manifests(deployment, &[], gauntlet_provider_embedded::refusals).is_some()
-    })
+    deployment.is_some_and(|deployment| scenario.check_manifests(deployment, &[], &Ok(vec![])).is_some())
 }
 
 /// Installs what the bundled systems that may be started need and this machine lacks, as `gauntlet run` does.
@@ -376,7 +374,7 @@ fn results_of(
     eprintln!("report of {system}: {}", folder.path().display());
     let rerun = rerun_command(&system, &overlay, mutant.as_deref());
     let planned: Vec<Planned> =
-        scenarios.iter().map(|scenario| Planned { scenario: *scenario, repetition: 1 }).collect();
+        scenarios.iter().map(|scenario| Planned { scenario: *scenario, repetition: 1, kubernetes: None }).collect();
     let redactor = gauntlet_engine::redactor(&found.contract, &rerun, &planned);
     let heard = Arc::new(Mutex::new(BTreeMap::new()));
     let runtime = tokio::runtime::Runtime::new()?;
@@ -390,7 +388,8 @@ fn results_of(
         run: id,
         system,
         provider,
-        refusals: gauntlet_provider_embedded::refusals,
+        validator: Arc::new(gauntlet_provider_embedded::ControlPlane::default()),
+        expected_placement: None,
         scenarios: planned,
         seed: Seed(1),
         parallel: 1,

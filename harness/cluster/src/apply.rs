@@ -7,7 +7,7 @@ use crate::warnings::Warnings;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::lint::WITHOUT_NAME;
-use gauntlet_core::manifests::is_of_kubernetes;
+use gauntlet_core::manifests::{is_of_kubernetes, list};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams};
 use kube::core::{GroupVersionKind, TypeMeta};
@@ -23,6 +23,9 @@ const ESTABLISHED_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long the ServiceAccount controller may take to create a new namespace's default account.
 const ACCOUNT_COMES_WITHIN: Duration = Duration::from_secs(10);
+
+/// How long a webhook may stay unreachable after its pods are ready: Services and NetworkPolicies follow with a delay.
+const WEBHOOK_ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 /// The retry interval; a watch would need an extra permission.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -156,7 +159,7 @@ struct Applying<'a> {
 }
 
 /// Why one object was refused.
-struct Refused {
+pub(crate) struct Refused {
     message: String,
     is_invalid: bool,
 }
@@ -183,6 +186,8 @@ impl Refused {
 fn is_about_the_object(code: u16, message: &str) -> bool {
     match code {
         400 | 422 => true,
+        // Server-side apply reports unknown fields and wrong types so.
+        500 => message.contains("failed to create typed patch object"),
         403 => !(message.contains("User \"") && message.contains(" cannot ")),
         _ => false,
     }
@@ -200,7 +205,7 @@ impl Applying<'_> {
             for definition in &definitions {
                 let object = name_of(definition);
                 if !self.dry_run && !refusals.iter().any(|refusal| refusal.object == object) {
-                    let served = self.await_served(definition).await;
+                    let served = await_served(self.access, definition).await;
                     refusals.extend(served.err().map(|message| Refusal { object, message, is_invalid: false }));
                 }
             }
@@ -223,17 +228,6 @@ impl Applying<'_> {
             }
         }
         Ok(refusals)
-    }
-
-    /// Waits until the API serves the kind that an object defines.
-    async fn await_served(&self, definition: &Value) -> Result<(), String> {
-        let name = definition["metadata"]["name"].as_str().unwrap_or_default();
-        let api: Api<CustomResourceDefinition> = Api::all(self.access.client.clone());
-        match timeout(ESTABLISHED_WITHIN, await_condition(api, name, conditions::is_crd_established())).await {
-            Ok(Ok(_)) => Ok(()),
-            Ok(Err(error)) => Err(format!("it cannot be watched: {error}")),
-            Err(_) => Err(format!("its kind was not served within {} s", ESTABLISHED_WITHIN.as_secs())),
-        }
     }
 
     /// Applies an object, retrying while the refusal is transient. Returns the API's warnings.
@@ -299,6 +293,35 @@ impl Applying<'_> {
     }
 }
 
+/// Waits until the API serves the kind that an object defines, and its discovery lists that kind.
+pub(crate) async fn await_served(access: &Access, definition: &Value) -> Result<(), String> {
+    let text = |pointer| definition.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+    let api: Api<CustomResourceDefinition> = Api::all(access.client.clone());
+    let served = async {
+        await_condition(api, text("/metadata/name"), conditions::is_crd_established()).await?;
+        for version in list(&definition["spec"], "versions").filter(|version| version["served"] == true) {
+            let version = format!("{}/{}", text("/spec/group"), version["name"].as_str().unwrap_or_default());
+            // Discovery follows a moment later, and cannot be watched.
+            while !is_discovered(access, &version, text("/spec/names/kind")).await {
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            }
+        }
+        Ok::<_, kube::runtime::wait::Error>(())
+    };
+    match timeout(ESTABLISHED_WITHIN, served).await {
+        Ok(served) => served.map_err(|error| format!("it cannot be watched: {error}")),
+        Err(_) => Err(format!("its kind was not served within {} s", ESTABLISHED_WITHIN.as_secs())),
+    }
+}
+
+async fn is_discovered(access: &Access, group_version: &str, kind: &str) -> bool {
+    let (groups, kinds) =
+        tokio::join!(access.client.list_api_groups(), access.client.list_api_group_resources(group_version));
+    groups
+        .is_ok_and(|it| it.groups.iter().flat_map(|group| &group.versions).any(|it| it.group_version == group_version))
+        && kinds.is_ok_and(|it| it.resources.iter().any(|resource| resource.kind == kind))
+}
+
 /// Sets the run label on an object and on its templates.
 pub fn label(object: &mut Value, run: &str) {
     set_label(object, run);
@@ -327,7 +350,8 @@ fn passes_within(why: &str) -> Option<Duration> {
     // A new namespace has no default ServiceAccount yet. Other ServiceAccounts are not created automatically.
     let lacks_account =
         why.contains("error looking up service account") && why.contains("serviceaccount \"default\" not found");
-    lacks_account.then_some(ACCOUNT_COMES_WITHIN)
+    let lacks_webhook = why.contains("failed calling webhook") || why.contains("conversion webhook for");
+    lacks_account.then_some(ACCOUNT_COMES_WITHIN).or(lacks_webhook.then_some(WEBHOOK_ANSWERS_WITHIN))
 }
 
 /// The API for an object's kind in its namespace; `None` if the cluster does not serve that kind.
@@ -341,7 +365,7 @@ pub async fn api_of(access: &Access, object: &Value) -> Result<Option<Api<Dynami
     Ok(Some(api_for(access, &resource, namespace, capabilities.scope == Scope::Namespaced)))
 }
 
-fn api_for(
+pub(crate) fn api_for(
     access: &Access,
     resource: &ApiResource,
     namespace: Option<&str>,
@@ -355,7 +379,7 @@ fn api_for(
     }
 }
 
-fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource, ApiCapabilities), Refused> {
+pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource, ApiCapabilities), Refused> {
     let types = TypeMeta {
         api_version: object["apiVersion"].as_str().unwrap_or_default().to_owned(),
         kind: object["kind"].as_str().unwrap_or_default().to_owned(),

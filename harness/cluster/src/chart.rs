@@ -1,6 +1,5 @@
 //! Renders Helm charts with `helm template` into what `helm install` would apply, recording each object's template.
 
-use crate::host::pypi;
 use crate::render::{self, Rendered, Renderer};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::placed;
@@ -59,10 +58,9 @@ pub async fn render(chart: &Path, values: &[PathBuf], namespace: Option<&str>) -
     if chart.is_dir() {
         render::check_links(chart)?;
     }
-    let by = render::find_helm().await.map_err(|why| {
-        let install = format!("install helm, for example with: pipx install {}", pypi::HELM.project);
-        Error::input(format!("cannot render {shown}: {why}")).hint(install)
-    })?;
+    let by = render::find_helm()
+        .await
+        .map_err(|why| Error::input(format!("cannot render {shown}: {why}")).hint("install helm"))?;
     let about = helm(&["show", "chart"].map(OsStr::new), chart).await?;
     let about: Value = yaml::parse(CHART, &about).map_err(|it| Error::input(it.to_string()))?;
     let name = about["name"].as_str().unwrap_or("release").to_owned();

@@ -10,6 +10,7 @@
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and whether it is what the contract promises
 //! - [`startup`]: why a deployment does not come up
+//! - [`validation`]: which objects an API server refuses
 //! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
 //! - [`namespaces`]: creating missing namespaces
@@ -47,7 +48,6 @@ pub mod namespaces;
 pub mod node_agent;
 pub mod node_loss;
 pub mod nodes;
-pub mod notice;
 pub mod own_pods;
 pub mod ownership;
 pub mod poll;
@@ -65,11 +65,13 @@ pub mod timeline;
 pub mod tls;
 pub mod tokens;
 pub mod traffic;
+pub mod validation;
 pub mod view;
 pub mod volumes;
 mod warnings;
 
 pub use access::Access;
+pub use gauntlet_programs::{Kubernetes, notice};
 pub use progress::Progress;
 pub use provider::beyond_api::{ControlPlane, EtcdMember};
 pub use provider::{Cluster, Provider};

@@ -187,7 +187,7 @@ pub async fn render(overlay: &Path, copy: Option<&Path>, restrictor: LoadRestric
             Some(copy) => Ok(read(copy)?),
             None => Err(Error::input(format!("cannot render {}: {why}", overlay.display()))
                 .hint(format!(
-                    "install kubectl, which can render: pipx install kubectl-cli-bin; or kustomize {}.{} or later",
+                    "install kubectl, which can render, or kustomize {}.{} or later",
                     OLDEST_KUSTOMIZE.0, OLDEST_KUSTOMIZE.1
                 ))
                 .into()),

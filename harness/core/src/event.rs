@@ -292,6 +292,11 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         found: BTreeMap<String, String>,
     },
+    /// The nodes of each workload's pods when a scenario begins. The scheduler chooses them, and no seed fixes them.
+    Placement {
+        scenario: String,
+        workloads: BTreeMap<String, Vec<String>>,
+    },
     ScenarioStarted {
         scenario: String,
         summary: String,

@@ -71,6 +71,7 @@ pub mod names;
 pub mod node_agent;
 pub mod pattern;
 pub mod permissions;
+pub mod placement;
 pub mod problem;
 pub mod proof;
 pub mod proposal;

@@ -24,6 +24,7 @@ pub use kind::{LimitedUse, MistakeKind, Reference};
 pub use nginx::{credentials, refused_path};
 pub(crate) use quotas::{RoomAtMaximum, amount, default_of, room_at_maximum};
 
+use crate::Error;
 use crate::expectation::{ACCEPTED, DRAINS, Expectation, REFERS, SERVES, STARTS};
 use crate::manifests::workload::{PROBES, Workload, selects};
 use crate::manifests::{Manifest, Manifests, list};
@@ -93,8 +94,8 @@ const SET_BY_CONTROLLERS: [&str; 5] =
 /// The keys that a cluster puts into a Secret of this type.
 const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
 
-/// Validates objects as an API server does: the index and the message of each one that it would refuse.
-pub type Refusals = fn(&[Value]) -> Vec<(usize, String)>;
+/// The index and the message of each object that an API server refuses, or why none could be asked.
+pub type Refusals = Result<Vec<(usize, String)>, Error>;
 
 /// The result of `gauntlet lint` and of `deployment.manifests`.
 #[derive(Debug)]
@@ -104,12 +105,11 @@ pub struct Findings<'a> {
     pub unchecked: Vec<Mistake<'a>>,
 }
 
-/// Everything that can be found without a cluster.
-pub fn check(manifests: &[Manifest], refusals: Refusals) -> Findings<'_> {
-    let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-    let refused = refusals(&objects).into_iter().map(|(at, message)| {
-        let problem = Problem::new(message.clone(), MistakeKind::Refused { message });
-        Mistake { breaks: ACCEPTED, manifest: &manifests[at], problem }
+/// Everything that can be found without a cluster. `refused` is what an API server has said of these manifests.
+pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Findings<'a> {
+    let refused = refused.iter().filter_map(|(at, message)| {
+        let problem = Problem::new(message, MistakeKind::Refused { message: message.clone() });
+        Some(Mistake { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
     let all = refused.chain(by_rules(&Manifests::of(manifests)));
     let (mistakes, unchecked) = all.partition(|mistake| mistake.problem.is_certain());

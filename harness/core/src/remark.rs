@@ -42,6 +42,10 @@ pub enum Remark {
 
     /// How many objects of each kind the provider omits.
     Omitted { kinds: BTreeMap<String, usize> },
+    /// Workloads that operators have created, as `Kind namespace/name`. They are judged like the others.
+    CreatedByOperators { workloads: Vec<String> },
+    /// Workloads whose pods are on other nodes than in the run that is repeated, each with its nodes then and now.
+    PlacementDiffers { scenario: String, workloads: BTreeMap<String, [Vec<String>; 2]> },
     /// Scheduling constraints that were removed because no node satisfies them.
     ConstraintsRemoved { constraints: Vec<String> },
     /// Requests of pods that exceed what this machine has, rounded up.

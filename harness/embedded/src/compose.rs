@@ -1,77 +1,66 @@
 //! The parts of a cluster, put together.
 
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use embedded_apimachinery::{Api, Store, timestamp};
-use embedded_apiserver::{ApiServer, Options, Pki, Server};
-use embedded_controllers::platform;
+use embedded_apimachinery::client::Client;
+use embedded_apimachinery::resource::{
+    API_SERVICES, ENDPOINT_SLICES, NAMESPACES, NETWORK_POLICIES, SERVICE_ACCOUNTS, STORAGE_CLASSES,
+};
+use embedded_apimachinery::{GroupResource, Store, timestamp};
 use embedded_images::{Failure, service};
-use embedded_network::address::{CONTROL_PLANE, KUBERNETES_SERVICE};
+use embedded_network::address::CONTROL_PLANE;
 use embedded_network::outside::{HOSTS, Host};
 use embedded_network::{ClusterNetwork, Delays};
+use embedded_node::agent::context::WATCHED;
 use embedded_node::image::Catalogue;
+use embedded_node::server;
 use tokio::net::UnixListener;
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::admin;
-use crate::bootstrap;
 use crate::config::Config;
-use crate::control_plane::{Switch, Switches};
+use crate::control_plane::ControlPlane;
+use crate::control_plane::outage::Outage;
+use crate::control_plane::pki::{ADMINISTRATORS, Pki};
+use crate::control_plane::port::Port;
 use crate::error::{Doing, Error, Result};
-use crate::listeners;
 use crate::network_faults::PodNetwork;
 use crate::nodes::Nodes;
-use crate::readiness;
 use crate::state::{ClusterInfo, OutsideHost, write_whole};
+use crate::{admin, bootstrap, provisioner, readiness};
 
-/// The API server's port inside the cluster.
-const API_PORT: u16 = 6443;
+/// What the network, the provisioner and the check of readiness read, besides what nodes do.
+const ALSO_WATCHED: [GroupResource; 6] =
+    [ENDPOINT_SLICES, NETWORK_POLICIES, NAMESPACES, STORAGE_CLASSES, SERVICE_ACCOUNTS, API_SERVICES];
 
-/// Names under which pods reach the API server.
-const API_NAMES: [&str; 5] =
-    ["localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"];
-
-const ADMINISTRATOR: &str = "kubernetes-admin";
-const ADMINISTRATORS: &str = "system:masters";
-
-/// A cluster whose parts run.
-pub(crate) struct Cluster {
-    info: ClusterInfo,
+/// The running parts of a cluster.
+#[derive(Default)]
+pub(crate) struct Parts {
     tasks: JoinSet<(&'static str, Result<()>)>,
 }
 
 /// Starts everything. The API answers and the nodes accept pods when this returns.
-pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Result<Cluster> {
+pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Result<(ClusterInfo, Parts)> {
     let paths = config.paths();
     for directory in [paths.network(), paths.nodes(), paths.volumes()] {
         fs::create_dir_all(&directory).doing(|| format!("create {}", directory.display()))?;
     }
-    let outside = listeners::bind(config.port);
-    let outside = outside.map_err(|error| Error::Port { port: config.port, reason: error.to_string() })?;
-    let port = outside.local_addr().doing(|| "read the API server's port")?.port();
+    let port = Port::bind(config.port).map_err(|error| Error::Port { port: config.port, reason: error.to_string() })?;
+    let server_url = format!("https://{}", port.address().doing(|| "read the API server's port")?);
     let network = make_network(config, &paths.network()).await?;
-    let inside = network.listen(SocketAddr::from((CONTROL_PLANE, API_PORT))).await;
-    let inside = inside.doing(|| "listen for pods' requests to the API server")?;
-    let inside = inside.into_std().doing(|| "listen for pods' requests to the API server")?;
-
-    let pki = Pki::generate(&config.id).doing(|| "create the cluster's certificates")?;
-    let addresses = [Ipv4Addr::LOCALHOST, KUBERNETES_SERVICE, CONTROL_PLANE].map(IpAddr::V4);
-    let tls = pki.server_config(&API_NAMES, &addresses).doing(|| "create the API server's certificate")?;
-    let server_url = format!("https://127.0.0.1:{port}");
-    write_kubeconfig(config, &pki, &server_url)?;
-
-    let api = ApiServer::new(Arc::new(Store::default()), Options::default());
-    bootstrap::run(api.as_ref(), API_PORT, config.metrics).doing(|| "create the cluster's first objects")?;
+    port.open(network.namespace()).await.doing(|| "open the API server's port")?;
+    let mut parts = Parts::default();
+    let control_plane = start_control_plane(config, &network, &server_url, &mut parts).await?;
+    let store = parts.watch(&control_plane.client).await?;
     let (catalogue, pulls) = catalogue(config)?;
-    let nodes = Nodes::new(config, api.clone(), network.clone(), catalogue.clone())?;
-    let kubelet = nodes.kubelet();
-
+    let nodes =
+        Nodes::new(config, Arc::new(control_plane.client.clone()), store.clone(), network.clone(), catalogue.clone())?;
     let info = ClusterInfo {
         id: config.id.clone(),
         server: server_url,
@@ -83,107 +72,110 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         enforces_limits: nodes.enforces_limits(),
         outside: HOSTS.iter().map(outside_host).collect(),
     };
-    let socket = listen_to_user(config, &paths.admin_socket())?;
-    let dyn_api: Arc<dyn Api> = api.clone();
-    let faults = Arc::new(PodNetwork { api: dyn_api.clone(), network: network.clone() });
-    let platform = platform::Config {
-        ca_certificate: pki.ca_pem().to_owned(),
-        volumes_root: paths.volumes(),
-        node_grace: config.node_grace(),
-        namespace_grace: Duration::from_secs(config.namespace_grace_seconds.into()),
-        ..platform::Config::default()
-    };
-
-    let switches = Switches::default();
-    let mut parts = Parts { tasks: JoinSet::new(), shutdown: shutdown.clone() };
-    let sockets: Arc<[TcpListener]> = Arc::new([outside, inside]);
-    parts.add_while_up(&switches.api, "API server", move |life| {
-        let server = Arc::new(Server { api: api.clone(), kubelet: kubelet.clone(), shutdown: life.clone() });
-        let (sockets, tls) = (sockets.clone(), tls.clone());
-        async move {
-            let serve = embedded_apiserver::serve(server, listeners::open(&sockets)?, tls);
-            let refuse = async {
-                life.cancelled().await;
-                listeners::refuse(&sockets)
-            };
-            tokio::try_join!(serve, refuse).map(drop)
-        }
+    serve_nodes(config, &nodes, &network, &control_plane.pki, &mut parts).await?;
+    let own = Arc::new(control_plane.client.named("gauntlet-embedded"));
+    bootstrap::run(own.as_ref(), &control_plane.pki.bundle()).await.doing(|| "create the cluster's first objects")?;
+    parts.add("provisioner", always_ok(provisioner::run(own, store.clone(), paths.volumes())));
+    parts.add("network", run_network(network.clone(), store.clone(), delays(config), shutdown.clone()));
+    let outage = Arc::new(Outage {
+        control_plane,
+        port,
+        network: network.namespace().clone(),
+        agent: nodes.agent().clone(),
+        nodes: info.nodes.clone(),
+        without_api: Default::default(),
     });
-    parts.add("network", {
-        let (api, shutdown) = (dyn_api.clone(), shutdown.clone());
-        let delays = Delays {
-            min_sync_period: Duration::from_secs(config.min_sync_period_seconds.into()),
-            sync_latency: Duration::from_millis(config.sync_latency_milliseconds.into()),
-            peer_delay: Duration::from_millis(config.peer_delay_milliseconds.into()),
-            dns_cache: Duration::from_secs(config.dns_cache_seconds.into()),
-            draw: config.draw(),
-        };
-        async move { network.run(api, delays, shutdown).await }
-    });
-    let api = dyn_api.clone();
-    parts.add_while_up(&switches.api, "controllers", move |life| {
-        always_ok(embedded_controllers::run(api.clone(), platform.clone(), life))
-    });
-    let ready = readiness::wait(dyn_api.clone(), info.nodes.len());
-    parts.add_while_up(&switches.scheduler, "scheduler", move |life| {
-        always_ok(embedded_scheduler::run(dyn_api.clone(), life))
-    });
-    let control_plane = nodes.control_plane_faults(switches);
-    let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, control_plane, catalogue, shutdown.clone());
+    let (socket, faults) =
+        (listen_to_user(config, &paths.admin_socket())?, Arc::new(PodNetwork { store: store.clone(), network }));
+    let admin = admin::serve(socket, info.clone(), nodes.faults(), faults, outage, catalogue, shutdown.clone());
     parts.add("admin socket", always_ok(admin));
     parts.add("pulls", pulls);
-    parts.add("nodes", nodes.run(shutdown.clone()));
-    let mut cluster = Cluster { info, tasks: parts.tasks };
-    tokio::select! {
-        () = ready => {}
-        ended = cluster.run_until(shutdown) => ended?,
-    }
-    Ok(cluster)
+    parts.add("nodes", nodes.run(shutdown));
+    parts.meanwhile(readiness::wait(&store, info.nodes.len())).await?;
+    Ok((info, parts))
 }
 
-impl Cluster {
-    pub fn info(&self) -> &ClusterInfo {
-        &self.info
-    }
-
-    /// Runs until `shutdown`, or until a part fails.
-    pub async fn run_until(&mut self, shutdown: CancellationToken) -> Result<()> {
-        loop {
-            let ended = tokio::select! {
-                () = shutdown.cancelled() => return Ok(()),
-                Some(ended) = self.tasks.join_next() => ended,
-            };
-            let (part, result) = ended.doing(|| "run a part of the cluster")?;
-            result?;
-            if !shutdown.is_cancelled() {
-                return Err(Error::failed(format!("run the {part}"), "it exited unexpectedly"));
-            }
-        }
-    }
+/// Starts it, and writes the administrator's kubeconfig.
+async fn start_control_plane(
+    config: &Config,
+    network: &ClusterNetwork,
+    server: &str,
+    parts: &mut Parts,
+) -> Result<Arc<ControlPlane>> {
+    let (control_plane, mut died) = ControlPlane::new(config, network.namespace().clone(), server).await?;
+    parts.tasks.spawn(async move { ("control plane", died.recv().await.map_or(Ok(()), Err)) });
+    let kubeconfig = control_plane.pki.kubeconfig(&config.id, server, "kubernetes-admin", Some(ADMINISTRATORS))?;
+    write_whole(&config.paths().kubeconfig(), config.file_mode(), &format!("{kubeconfig:#}\n"))?;
+    parts.meanwhile(control_plane.start()).await??;
+    Ok(Arc::new(control_plane))
 }
 
-struct Parts {
-    tasks: JoinSet<(&'static str, Result<()>)>,
+/// Serves logs and commands on the address of each node, and metrics on that of the control plane.
+async fn serve_nodes(
+    config: &Config,
+    nodes: &Nodes,
+    network: &ClusterNetwork,
+    pki: &Pki,
+    parts: &mut Parts,
+) -> Result<()> {
+    let addresses: Vec<Ipv4Addr> =
+        config.node_indices().values().map(|node| node.address()).chain([CONTROL_PLANE]).collect();
+    let names: Vec<String> =
+        addresses.iter().map(ToString::to_string).chain([bootstrap::METRICS_HOST.to_owned()]).collect();
+    let tls = pki.for_api_server(&names)?;
+    for address in addresses {
+        let listener = network.listen((address, server::PORT).into()).await.doing(|| "listen for the API server")?;
+        parts.add("server of a node", always_ok(server::serve(nodes.agent().clone(), listener, tls.clone())));
+    }
+    Ok(())
+}
+
+async fn run_network(
+    network: ClusterNetwork,
+    store: Arc<Store>,
+    delays: Delays,
     shutdown: CancellationToken,
+) -> embedded_network::Result<()> {
+    network.run(store, delays, shutdown).await
+}
+
+fn delays(config: &Config) -> Delays {
+    Delays {
+        min_sync_period: Duration::from_secs(config.min_sync_period_seconds.into()),
+        sync_latency: Duration::from_millis(config.sync_latency_milliseconds.into()),
+        peer_delay: Duration::from_millis(config.peer_delay_milliseconds.into()),
+        dns_cache: Duration::from_secs(config.dns_cache_seconds.into()),
+        draw: config.draw(),
+    }
 }
 
 impl Parts {
+    /// Awaits `work`, unless a part fails or ends before.
+    pub async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
+        let ended = tokio::select! {
+            // Parts end at a shutdown too.
+            biased;
+            done = work => return Ok(done),
+            Some(ended) = self.tasks.join_next() => ended,
+        };
+        let (part, result) = ended.doing(|| "run a part of the cluster")?;
+        result.and(Err(Error::failed(format!("run the {part}"), "it exited unexpectedly")))
+    }
+
     fn add<E: ToString>(&mut self, name: &'static str, part: impl Future<Output = Result<(), E>> + Send + 'static) {
         self.tasks.spawn(async move { (name, part.await.doing(|| format!("run the {name}"))) });
     }
 
-    /// Adds a part that runs only while a switch is on.
-    fn add_while_up<E, F>(
-        &mut self,
-        switch: &Arc<Switch>,
-        name: &'static str,
-        start: impl Fn(CancellationToken) -> F + Send + 'static,
-    ) where
-        E: ToString + Send + 'static,
-        F: Future<Output = Result<(), E>> + Send + 'static,
-    {
-        let (switch, shutdown) = (switch.clone(), self.shutdown.clone());
-        self.add(name, async move { switch.run_while_up(shutdown, start).await });
+    /// Starts the watches, and returns their store once it has all objects.
+    async fn watch(&mut self, client: &Client) -> Result<Arc<Store>> {
+        let (store, mut lists) = (Arc::<Store>::default(), Vec::new());
+        for resource in WATCHED.into_iter().chain(ALSO_WATCHED) {
+            let ((listed, list), client, store) = (oneshot::channel(), client.clone(), store.clone());
+            self.add("watches", always_ok(async move { client.reflect(resource, &store, listed).await }));
+            lists.push(list);
+        }
+        self.meanwhile(futures::future::try_join_all(lists)).await?.doing(|| "list the cluster's objects")?;
+        Ok(store)
     }
 }
 
@@ -196,7 +188,11 @@ async fn always_ok(part: impl Future<Output = ()>) -> Result<()> {
 fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = std::io::Result<()>> + use<>)> {
     let (sender, requests) = tokio::sync::mpsc::unbounded_channel();
     let service = config.pulls.is_some().then_some(sender);
-    let catalogue = Arc::new(Catalogue::new(config.images.clone()).pulling(config.image_cache.clone(), service));
+    let catalogue = Arc::new(
+        Catalogue::new(config.images.clone())
+            .with_programs(&config.programs)
+            .pulling(config.image_cache.clone(), service),
+    );
     for (name, image) in config.pulled.clone() {
         catalogue.answered((name, image.ok_or_else(|| Failure::Unavailable("it has no packaged program".to_owned()))));
     }
@@ -232,11 +228,4 @@ async fn make_network(config: &Config, directory: &Path) -> Result<ClusterNetwor
 
 fn outside_host(host: &Host) -> OutsideHost {
     OutsideHost { name: host.name.to_owned(), address: host.address, tcp: host.tcp.to_vec(), udp: host.udp.to_vec() }
-}
-
-fn write_kubeconfig(config: &Config, pki: &Pki, server: &str) -> Result<()> {
-    let administrator =
-        pki.client(ADMINISTRATOR, &[ADMINISTRATORS]).doing(|| "create the administrator's certificate")?;
-    let text = pki.kubeconfig(&config.id, server, ADMINISTRATOR, &administrator);
-    write_whole(&config.paths().kubeconfig(), config.file_mode(), &text)
 }

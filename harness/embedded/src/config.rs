@@ -13,6 +13,7 @@ use embedded_node::image::ImageSpec;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::control_plane::Programs;
 use crate::error::Error;
 
 /// Names the directory that holds the state of all clusters.
@@ -28,6 +29,9 @@ const STATE_DIR_OF_USER: &str = "/var/tmp/gauntlet-";
 
 /// In seconds. With less, a busy machine would mark healthy nodes as lost.
 const SHORTEST_NODE_GRACE: u32 = 4;
+
+/// How often a kubelet renews its lease.
+const HEARTBEAT: Duration = Duration::from_secs(10);
 
 /// Ids become names of directories and cgroups, and parts of socket paths, which are short.
 const ID_LIMIT: usize = 40;
@@ -45,12 +49,15 @@ pub struct Config {
     pub port: u16,
     /// Whether the cluster outlives the process that launched it.
     pub detached: bool,
-    /// After how many seconds of silence a node counts as lost; its heartbeats come five times as often.
-    #[serde(default = "default_node_grace")]
-    pub node_grace_seconds: u32,
-    /// How long after its deletion the content of a namespace stays, so that `kubectl delete -f` still finds it. 0 is not at all.
+    /// The control plane.
+    pub kubernetes: Programs,
+    /// Programs for recipes that are not below `/usr`, by name.
     #[serde(default)]
-    pub namespace_grace_seconds: u32,
+    pub programs: BTreeMap<String, PathBuf>,
+    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default. Its heartbeats then come
+    /// five times as often.
+    #[serde(default)]
+    pub node_grace_seconds: Option<u32>,
     /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`: connections are sent to pods
     /// that have just gone. 0 is at once.
     #[serde(default)]
@@ -82,9 +89,6 @@ pub struct Config {
     /// zones go to labelled nodes only.
     #[serde(default)]
     pub zones: bool,
-    /// Whether the cluster serves pod and node usage (`metrics.k8s.io`), like one with a metrics server.
-    #[serde(default)]
-    pub metrics: bool,
     /// Whether it lives in a user namespace, for an ordinary user. Set by the launcher.
     #[serde(default)]
     pub rootless: bool,
@@ -140,6 +144,7 @@ impl Default for Capacity {
 
 impl Config {
     /// A cluster of plain nodes, `node-1` and so on, on a port that the system chooses, which ends with its launcher.
+    /// It can be launched once `kubernetes` is set.
     pub fn new(id: impl Into<String>, workers: u8) -> Self {
         let worker =
             |n: u8| NodeConfig { name: format!("node-{n}"), control_plane: false, capacity: Capacity::default() };
@@ -149,8 +154,9 @@ impl Config {
             nodes: (1..=workers).map(worker).collect(),
             port: 0,
             detached: false,
-            node_grace_seconds: default_node_grace(),
-            namespace_grace_seconds: 0,
+            kubernetes: Programs::default(),
+            programs: BTreeMap::new(),
+            node_grace_seconds: None,
             min_sync_period_seconds: 0,
             sync_latency_milliseconds: 0,
             peer_delay_milliseconds: 0,
@@ -160,7 +166,6 @@ impl Config {
             seed: 0,
             host_access: false,
             zones: false,
-            metrics: false,
             rootless: false,
             ids: Vec::new(),
             images: Vec::new(),
@@ -169,11 +174,6 @@ impl Config {
             image_cache: PathBuf::new(),
             allowed_hosts: Vec::new(),
         }
-    }
-
-    /// How long a node may be silent.
-    pub(crate) fn node_grace(&self) -> Duration {
-        Duration::from_secs(self.node_grace_seconds.into())
     }
 
     /// The maximum duration of an image pull.
@@ -192,7 +192,7 @@ impl Config {
 
     /// The interval of node heartbeats.
     pub(crate) fn heartbeat(&self) -> Duration {
-        self.node_grace() / 5
+        self.node_grace_seconds.map_or(HEARTBEAT, |seconds| Duration::from_secs(seconds.into()) / 5)
     }
 
     /// Adds a tainted node for pods that must not be disturbed.
@@ -239,8 +239,8 @@ impl Config {
         if self.nodes.is_empty() || self.nodes.len() > usize::from(NodeIndex::MAX) {
             return invalid(format!("{} nodes wanted, 1 to {} are possible", self.nodes.len(), NodeIndex::MAX));
         }
-        if self.node_grace_seconds < SHORTEST_NODE_GRACE {
-            return invalid(format!("nodes count as lost after {} s, which is too soon", self.node_grace_seconds));
+        if let Some(seconds) = self.node_grace_seconds.filter(|seconds| *seconds < SHORTEST_NODE_GRACE) {
+            return invalid(format!("nodes count as lost after {seconds} s, which is too soon"));
         }
         for (n, node) in self.nodes.iter().enumerate() {
             if !is_name(&node.name) {
@@ -252,11 +252,6 @@ impl Config {
         }
         Ok(())
     }
-}
-
-/// `--node-monitor-grace-period` of kube-controller-manager, since Kubernetes 1.32.
-fn default_node_grace() -> u32 {
-    50
 }
 
 /// Refuses an id that is not a valid name for a cluster's directory.
@@ -338,6 +333,11 @@ impl Paths {
     /// The server's log.
     pub fn log(&self) -> PathBuf {
         self.directory.join("server.log")
+    }
+
+    /// The certificates, data and logs of the control plane.
+    pub fn control_plane(&self) -> PathBuf {
+        self.directory.join("control-plane")
     }
 
     /// Network namespaces.

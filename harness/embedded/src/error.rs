@@ -34,8 +34,8 @@ pub enum Error {
     Unknown { id: String, state_dir: PathBuf },
     #[error("cannot {doing}: {reason}")]
     Failed { doing: String, reason: String },
-    #[error("the cluster's server {how}{}", quoted(last_words))]
-    Died { how: String, last_words: Vec<String> },
+    #[error("{what} {how}{}", quoted(last_words))]
+    Died { what: String, how: String, last_words: Vec<String> },
     #[error("the cluster was not ready after {seconds} s{}", quoted(last_words))]
     NotReady { seconds: u64, last_words: Vec<String> },
     #[error("the cluster did not stop within {seconds} s")]
@@ -75,6 +75,10 @@ impl Error {
             Self::NotStopped { .. } | Self::Leftovers { .. } => "run `gauntlet clean`".into(),
             _ => return None,
         })
+    }
+
+    pub(crate) fn server_died(how: String, last_words: Vec<String>) -> Self {
+        Self::Died { what: "the cluster's server".to_owned(), how, last_words }
     }
 
     pub(crate) fn failed(doing: impl Into<String>, reason: impl ToString) -> Self {

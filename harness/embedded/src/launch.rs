@@ -13,9 +13,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{Report, SUBCOMMAND};
 use crate::state::{ClusterInfo, last_words};
-use crate::{cgroups, images, rootless};
-
-const LOG_TAIL_LINES: usize = 12;
+use crate::{cgroups, images, reach, rootless};
 
 /// Starts a cluster and waits until its API answers and its nodes accept pods.
 ///
@@ -30,6 +28,7 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
     } else {
         std::process::Command::new(std::env::current_exe().doing(|| "find this program")?)
     };
+    reach::programs(&mut config)?;
     let search_path = std::env::join_paths(search_path()).doing(|| "read PATH")?;
     let mut supervisor = Command::from(command)
         .arg(SUBCOMMAND)
@@ -57,13 +56,17 @@ pub async fn launch(mut config: Config, deadline: Duration) -> Result<Handle> {
                 Err(error) => handle.stop(deadline).await.and(Err(error)),
             }
         }
-        Ok(Some(Report::Failed(error))) => Err(error),
+        // Its supervisor is still removing what the server has left.
+        Ok(Some(Report::Failed(error))) => {
+            let _ = timeout(deadline, supervisor.wait()).await;
+            Err(error)
+        }
         Ok(Some(Report::Ended) | None) => {
             let status = supervisor.wait().await.doing(|| "wait for the cluster's server")?;
-            Err(Error::Died { how: format!("exited before it was ready ({status})"), last_words: Vec::new() })
+            Err(Error::server_died(format!("exited before it was ready ({status})"), Vec::new()))
         }
         Err(_) => {
-            let last_words = last_words(&config.paths().log(), LOG_TAIL_LINES);
+            let last_words = last_of_start(&config);
             drop(lifeline);
             if config.detached {
                 signal_end(&supervisor);
@@ -115,6 +118,14 @@ impl Handle {
         finish(reports, supervisor, deadline).await
     }
 
+    /// Why the cluster has failed, once it has. `None` if no reason was reported.
+    pub async fn failure(&mut self) -> Option<Error> {
+        match next_report(&mut self.reports).await? {
+            Report::Failed(error) => Some(error),
+            Report::Ready(_) | Report::Ended => None,
+        }
+    }
+
     /// Waits until the cluster ends by itself, however that happens.
     pub async fn ended(mut self) -> Result<()> {
         let result = last_error(&mut self.reports).await;
@@ -142,17 +153,29 @@ fn signal_end(supervisor: &Child) {
     }
 }
 
-/// Reads all reports. Fails if one reports a failure, or if the supervisor died without a final report.
+/// Reads all reports. Fails with the first failure, which is the cause of later ones, or with what was left behind. Also
+/// fails if the supervisor died without a final report.
 async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
-    let mut result = Err(Error::Died { how: "was killed together with its supervisor".into(), last_words: Vec::new() });
+    let mut failure = None;
     while let Some(report) = next_report(reports).await {
         match report {
-            Report::Failed(error) => result = Err(error),
+            Report::Failed(error @ Error::Leftovers { .. }) => failure = Some(error),
+            Report::Failed(error) => failure = failure.or(Some(error)),
             Report::Ended => return Ok(()),
             Report::Ready(_) => {}
         }
     }
-    result
+    Err(failure.unwrap_or_else(|| Error::server_died("was killed together with its supervisor".into(), Vec::new())))
+}
+
+/// The last lines of the server and of the last program of the control plane that was started.
+fn last_of_start(config: &Config) -> Vec<String> {
+    let logs = ["kube-controller-manager", "kube-apiserver", "etcd"]
+        .map(|name| (name, config.paths().control_plane().join(format!("{name}.log"))));
+    let last = logs.iter().find(|(_, log)| log.exists());
+    let of_program =
+        last.into_iter().flat_map(|(name, log)| last_words(log).into_iter().map(move |line| format!("{name}: {line}")));
+    last_words(&config.paths().log()).into_iter().chain(of_program).collect()
 }
 
 /// The next report; `None` at the end. Other lines are skipped.

@@ -1,7 +1,7 @@
 //! An embedded Kubernetes cluster: launched, listed, ended and cleaned up after.
 //!
 //! ```text
-//! launcher ── launch() ──▶ supervisor ──▶ server: API, controllers, scheduler, nodes, network
+//! launcher ── launch() ──▶ supervisor ──▶ server: nodes, network ──▶ etcd, API server, controllers, scheduler
 //!    │                        │              (first process of a PID namespace, own mounts, own network)
 //!    └──── lifeline ──────────┴── lifeline ──▶ ends with its supervisor, which ends with the launcher
 //! ```
@@ -12,7 +12,8 @@
 //! - [`state`]: the state directory; [`images`]: the cache of images in it
 //! - `rootless`: clusters of ordinary users; `user_namespace`: those of root; `id_map`: which ids they have; `cgroups`: their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
-//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `control_plane`: API server outages; `listeners`: its sockets; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
+//! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them; `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
+//! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
 //! - [`sweep`]: finding and removing a cluster's leftovers
 //!
 //! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
@@ -30,12 +31,13 @@ mod error;
 mod id_map;
 pub mod images;
 pub mod launch;
-mod listeners;
 pub mod network_faults;
 mod nodes;
 mod power;
 pub mod preflight;
 mod protocol;
+mod provisioner;
+mod reach;
 mod readiness;
 mod rootless;
 mod server;
@@ -44,14 +46,16 @@ mod supervisor;
 pub mod sweep;
 mod user_namespace;
 
+pub use bootstrap::METRICS_API;
 pub use clean::{clean, clean_dead, stop};
+pub use control_plane::Programs;
+pub use control_plane::lone::LoneApiServer;
 pub use embedded_apimachinery::delays::{Delay, DelayKind};
-pub use embedded_apiserver::refusals;
-pub use embedded_controllers::platform::volumes::{LOCAL_PROVISIONER, PROVISIONER};
 pub use embedded_network::egress::AllowedHost;
 pub use embedded_node::agent::load::Load;
 pub use embedded_node::image::{Catalogue, ImageSpec, RecipeFile};
 pub use embedded_node::programs::search_path;
+pub use provisioner::{LOCAL_PROVISIONER, PROVISIONER};
 
 pub use config::{Capacity, Config, NodeConfig, default_state_dir};
 pub use error::{Error, Result};
@@ -71,6 +75,7 @@ pub fn dispatch() {
     let code = match arguments.next().as_deref() {
         Some(protocol::INSIDE) => server::main(),
         Some(protocol::CLEAN) => clean::main(arguments),
+        Some(protocol::LONE) => control_plane::lone::main(arguments),
         Some(protocol::LAYERS) => images::work(arguments),
         Some(protocol::PULL) => {
             images::serve(&arguments.next().unwrap_or_default()).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)

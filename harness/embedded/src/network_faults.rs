@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use embedded_apimachinery::delays::Delay;
 use embedded_apimachinery::resource::PODS;
-use embedded_apimachinery::{Api, ApiExt, object};
+use embedded_apimachinery::{Store, object};
 use embedded_network::ClusterNetwork;
 use embedded_traffic::{Counters, TrafficFault};
 use serde::{Deserialize, Serialize};
@@ -66,7 +66,7 @@ pub trait NetworkFaults: Send + Sync {
 
 /// The network of one cluster, with the pods that its API has.
 pub(crate) struct PodNetwork {
-    pub api: Arc<dyn Api>,
+    pub store: Arc<Store>,
     pub network: ClusterNetwork,
 }
 
@@ -107,7 +107,7 @@ impl NetworkFaults for PodNetwork {
     async fn dial(&self, dial: &Dial) -> Result<DialResult, String> {
         let Dial { namespace, pod, to, within_ms } = dial;
         let object =
-            self.api.find(&PODS, namespace, pod).ok_or_else(|| format!("there is no pod {namespace}/{pod}"))?;
+            self.store.get(&PODS, namespace, pod).ok_or_else(|| format!("there is no pod {namespace}/{pod}"))?;
         let connection = self.network.connect_from(object::uid(&object), *to);
         match timeout(Duration::from_millis(*within_ms), connection).await {
             Err(_) => Ok(DialResult::Timeout),

@@ -6,9 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use embedded_apimachinery::kubelet::Kubelet;
-use embedded_apimachinery::{Api, object};
-use embedded_apiserver::ApiServer;
+use embedded_apimachinery::{Api, Store};
 use embedded_network::{ClusterNetwork, NodeIndex};
 use embedded_node::agent::NodeAgent;
 use embedded_node::agent::context::{Machine, Node};
@@ -26,9 +24,8 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::admin::{ControlPlaneFaults, NodeFaults};
+use crate::admin::NodeFaults;
 use crate::config::{Config, NodeConfig};
-use crate::control_plane::{self, Switches};
 use crate::error::{Doing, Result};
 use crate::power::Faults;
 
@@ -45,7 +42,8 @@ pub(crate) struct Nodes {
 impl Nodes {
     pub fn new(
         config: &Config,
-        api: Arc<ApiServer>,
+        api: Arc<dyn Api>,
+        store: Arc<Store>,
         network: ClusterNetwork,
         catalogue: Arc<Catalogue>,
     ) -> Result<Self> {
@@ -53,7 +51,6 @@ impl Nodes {
         let runtime = Runc::new(paths.nodes().join("runtime"), paths.cgroup()).doing(|| "use the container runtime")?;
         let (container_runtime, enforces_limits) = (runtime.version(), runtime.enforces_limits());
         let indices = config.node_indices();
-        let tokens = api.clone();
         let images = catalogue.names();
         let host_paths = if config.host_access {
             HostPaths::of_machine(paths.volumes())
@@ -66,10 +63,7 @@ impl Nodes {
             runtime: Arc::new(runtime),
             network: Arc::new(Network { cluster: network.clone(), indices: indices.clone() }),
             catalogue,
-            issue_token: Box::new(move |namespace, account, spec| {
-                let answer = tokens.issue_token(namespace, account, &json!({"spec": spec}));
-                answer.map(|answer| object::str_at(&answer, "/status/token").to_owned()).map_err(|s| s.message)
-            }),
+            store,
             directory: paths.nodes().join("pods"),
             host_paths,
             synced: Arc::new(SyncedFiles::new(paths.nodes().join("synced"))),
@@ -95,18 +89,12 @@ impl Nodes {
         self.enforces_limits
     }
 
-    pub fn kubelet(&self) -> Arc<dyn Kubelet> {
-        Arc::new(self.agent.clone())
+    pub fn agent(&self) -> &NodeAgent {
+        &self.agent
     }
 
     pub fn faults(&self) -> Arc<dyn NodeFaults> {
         Arc::new(Faults { agent: self.agent.clone(), network: self.network.clone(), indices: self.indices.clone() })
-    }
-
-    /// Faults of the API server, which concern the kubelets, too.
-    pub fn control_plane_faults(&self, switches: Switches) -> Arc<dyn ControlPlaneFaults> {
-        let nodes = self.specs.iter().map(|spec| spec.name.clone()).collect();
-        Arc::new(control_plane::Faults { switches, agent: self.agent.clone(), nodes, without_api: Default::default() })
     }
 
     pub async fn run(self, shutdown: CancellationToken) -> Result<()> {
@@ -151,6 +139,7 @@ fn spec(config: &Config, node: &NodeConfig, index: NodeIndex, container_runtime:
         control_plane: node.control_plane,
         is_zone: config.zones,
         container_runtime: container_runtime.to_owned(),
+        version: format!("v{}", config.kubernetes.version),
         images: images.to_vec(),
         heartbeat: config.heartbeat(),
     }

@@ -92,18 +92,18 @@ fn serve(host_pid: i32) -> Result<()> {
 }
 
 async fn run(config: &Config, host_pid: i32, shutdown: CancellationToken) -> Result<()> {
-    let mut cluster = tokio::select! {
+    let (info, mut parts) = tokio::select! {
+        biased;
         () = shutdown.cancelled() => return Ok(()),
         started = compose::start(config, host_pid, shutdown.clone()) => started?,
     };
     if shutdown.is_cancelled() {
         return Ok(());
     }
-    let info = cluster.info().clone();
     let text = serde_json::to_string_pretty(&info).doing(|| "write the cluster's description")?;
     write_whole(&config.paths().info(), config.file_mode(), &text)?;
     Report::Ready(info).send();
-    cluster.run_until(shutdown).await
+    parts.meanwhile(shutdown.cancelled()).await
 }
 
 /// The first process of a PID namespace is spared signals that it does not handle.

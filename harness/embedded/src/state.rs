@@ -4,7 +4,9 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Write};
 use std::net::Ipv4Addr;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
+use std::process::ExitStatus;
 
 use nix::errno::Errno;
 use nix::fcntl::{Flock, FlockArg};
@@ -156,13 +158,24 @@ pub(crate) fn write_whole(path: &Path, mode: u32, text: &str) -> Result<()> {
     write().doing(|| format!("write {}", path.display()))
 }
 
-/// The last lines of a log.
-pub(crate) fn last_words(log: &Path, lines: usize) -> Vec<String> {
+/// The last lines of a log, each cut to a length that can be read.
+pub(crate) fn last_words(log: &Path) -> Vec<String> {
+    const LINES: usize = 12;
+    const CHARACTERS: usize = 300;
     let text = fs::read(log).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
-    let mut last: Vec<String> = text.lines().rev().take(lines).map(str::to_owned).collect();
+    let mut last: Vec<String> =
+        text.lines().rev().take(LINES).map(|line| line.chars().take(CHARACTERS).collect()).collect();
     last.reverse();
     last
+}
+
+/// How a process ended, as it follows its name in a sentence.
+pub(crate) fn how_ended(status: ExitStatus) -> String {
+    match status.signal() {
+        Some(signal) => format!("was killed by signal {signal}"),
+        None => format!("exited with code {}", status.code().unwrap_or_default()),
+    }
 }
 
 #[cfg(test)]

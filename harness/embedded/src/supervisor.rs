@@ -6,7 +6,6 @@
 use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, ExitStatus, Stdio};
 use std::time::Duration;
@@ -19,14 +18,11 @@ use crate::config::{Config, Paths};
 use crate::error::{Doing, Error, Result};
 use crate::id_map::Ids;
 use crate::protocol::{INSIDE, Report, SUBCOMMAND};
-use crate::state::{Claim, last_words};
+use crate::state::{Claim, how_ended, last_words};
 use crate::{preflight, sweep, user_namespace};
 
 /// How long the server may take to end by itself. There is nothing to save: its data goes with it.
 const GRACE: Duration = Duration::from_secs(5);
-
-/// How many lines of the server's log are quoted when it dies.
-const LOG_TAIL_LINES: usize = 12;
 
 /// Runs a cluster to its end. Called before anything else in the process, as long as it has one thread.
 pub(crate) fn main() -> ExitCode {
@@ -136,7 +132,7 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
     spawned.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-async fn termination_signal() {
+pub(crate) async fn termination_signal() {
     let (Ok(mut terminate), Ok(mut interrupt)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
         return std::future::pending().await;
@@ -154,11 +150,7 @@ fn judge(exit: Exit, paths: &Paths) -> Result<()> {
     if status.success() {
         return Ok(());
     }
-    let how = match (status.code(), status.signal()) {
-        (_, Some(signal)) => format!("was killed by signal {signal}"),
-        (code, None) => format!("exited with code {}", code.unwrap_or_default()),
-    };
-    Err(Error::Died { how, last_words: last_words(&paths.log(), LOG_TAIL_LINES) })
+    Err(Error::server_died(how_ended(status), last_words(&paths.log())))
 }
 
 fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<()> {

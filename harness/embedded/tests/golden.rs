@@ -1,9 +1,11 @@
-//! Replays recordings of a real API server against an embedded cluster: needs root, `runc`, `nft` and `redis-server`.
+//! Replays recordings of real kubelets against the nodes of an embedded cluster: needs root, `runc`, `nft` and `redis-server`.
 //!
 //! Every file of `golden/` is a test. One fails when an answer differs from the recording, and also when one that is
 //! listed in `golden/known-differences.yaml` does not, so that the list only shrinks.
 
 mod golden_replay;
+#[path = "support/kubernetes.rs"]
+mod kubernetes;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,8 +21,6 @@ use tokio::sync::Mutex;
 
 /// The recordings mostly wait; more of them at once than there are cores.
 const AT_ONCE: usize = 6;
-/// Recordings that run only nightly: one waits for the minutes of a schedule, the other is long and must run alone.
-const SLOW: [&str; 2] = ["cronjob-firing", "scheduling-taints"];
 const NODES: u8 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -80,9 +80,6 @@ fn stage() -> Result<(Arc<Stage>, Vec<Trial>), Failed> {
     let trials = ordered.into_iter().map(|(exclusive, file)| {
         let stage = stage.clone();
         live_test::trial(stem(&file), move || {
-            if SLOW.contains(&stem(&file).as_str()) {
-                live_test::only_when_asked();
-            }
             live_test::require_root();
             stage.replay(&file, exclusive)
         })
@@ -135,7 +132,11 @@ async fn client(cluster: &mut Launched) -> Result<Arc<Client>, Failed> {
 impl Cluster {
     async fn launch() -> Result<Self, Failed> {
         let state = tempfile::tempdir()?;
-        let config = Config { state_dir: state.path().to_owned(), ..Config::new("golden", NODES) };
+        let config = Config {
+            state_dir: state.path().to_owned(),
+            kubernetes: kubernetes::programs(),
+            ..Config::new("golden", NODES)
+        };
         let handle = launch(config, DEADLINE).await?;
         let client = Arc::new(Client::from_kubeconfig(handle.kubeconfig())?);
         Ok(Self { handle, client, _state: state })

@@ -46,6 +46,8 @@ fn trials() -> Vec<Trial> {
         trial("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster),
         trial("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing),
         trial("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after),
+        trial("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster),
+        trial("a_program_that_does_not_start_is_quoted", a_program_that_does_not_start_is_quoted),
         trial("a_server_without_supervisor_ends", a_server_without_supervisor_ends),
         trial("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left),
         trial("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive),
@@ -130,7 +132,14 @@ async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
             }
         }
     }
-    Ok(cluster.stop(DEADLINE).await?)
+    // Pods on the host's network see these too. Nothing else listens, so that no pod reaches etcd.
+    let table = namespace.run(|| Ok(std::fs::read_to_string("/proc/thread-self/net/tcp"))).await??;
+    let listening = table.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).filter(|row| row[3] == "0A");
+    let ports = listening.filter_map(|row| u16::from_str_radix(row[1].rsplit(':').next()?, 16).ok());
+    let outside: Vec<u16> = cluster.info().outside.iter().flat_map(|host| host.tcp.clone()).collect();
+    let others: Vec<u16> = ports.filter(|port| ![53, 6443, 10250].contains(port) && !outside.contains(port)).collect();
+    cluster.stop(DEADLINE).await?;
+    if others.is_empty() { Ok(()) } else { Err(format!("something listens on {others:?}").into()) }
 }
 
 async fn a_privileged_pod_reaches_nothing_of_the_machine() -> Outcome {
@@ -183,7 +192,7 @@ async fn the_end_of_the_launcher_ends_the_cluster() -> Outcome {
 async fn a_launch_given_up_at_any_moment_leaves_nothing() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
-    for moment in [0, 2, 4, 8, 16, 32, 64, 128].map(Duration::from_millis) {
+    for moment in [0, 2, 4, 8, 16, 32, 64, 128, 512].map(Duration::from_millis) {
         // Either way the handle, or what was to become one, is dropped.
         drop(tokio::time::timeout(moment, launch(sandbox.config("a"), DEADLINE)).await);
         eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await?;
@@ -199,6 +208,32 @@ async fn a_killed_server_is_cleaned_up_after() -> Outcome {
     let error = cluster.ended().await.err();
     if !matches!(&error, Some(Error::Died { how, .. }) if how.contains("signal 9")) {
         return Err(format!("the death was reported as {error:?}").into());
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn the_death_of_a_program_ends_the_cluster() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    let cluster = launch(sandbox.config("a"), DEADLINE).await?;
+    let name = |pid: &i32| std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+    let scheduler = Host::look(&sandbox).processes.into_iter().find(|pid| name(pid).starts_with("kube-scheduler"));
+    send(SIGKILL, scheduler.ok_or("no scheduler runs")?)?;
+    match cluster.ended().await {
+        Err(Error::Died { what, last_words, .. }) if what == "kube-scheduler" && !last_words.is_empty() => {}
+        other => return Err(format!("the death was reported as {other:?}").into()),
+    }
+    Host::look(&sandbox).same_as(&before)
+}
+
+async fn a_program_that_does_not_start_is_quoted() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let (before, mut config) = (Host::look(&sandbox), sandbox.config("a"));
+    // It knows none of the API server's flags.
+    config.kubernetes.api_server = config.kubernetes.scheduler.clone();
+    match launch(config, DEADLINE).await {
+        Err(error) if ["kube-apiserver exited", "unknown flag"].iter().all(|it| error.to_string().contains(it)) => {}
+        other => return Err(format!("the launch ended with {:?}", other.err()).into()),
     }
     Host::look(&sandbox).same_as(&before)
 }
@@ -414,6 +449,8 @@ const AS_USER: &str = "as-ordinary-user";
 async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
     live_test::require_program("newuidmap");
     let sandbox = Sandbox::new()?;
+    // Into root's cache, which the user reads.
+    support::kubernetes::programs();
     let user = OrdinaryUser::at_home_in(&sandbox.state_dir())?;
     let mut command = user.command(&std::env::current_exe()?)?;
     let output = command.arg(AS_USER).env("GAUNTLET_STATE_DIR", user.home().join("state")).output()?;
@@ -427,7 +464,8 @@ async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
 
 async fn as_ordinary_user() -> Outcome {
     let state_dir = gauntlet_embedded::default_state_dir();
-    let config = Config { state_dir: state_dir.clone(), ..Config::new("a", 1) };
+    let config =
+        Config { state_dir: state_dir.clone(), kubernetes: support::kubernetes::programs(), ..Config::new("a", 1) };
     let cluster = launch(config.clone(), DEADLINE).await?;
     println!("{}", pods::finish(cluster.kubeconfig(), "cat /proc/self/uid_map").await?);
     pods::run(cluster.kubeconfig(), &["redis"]).await?;

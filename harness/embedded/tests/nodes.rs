@@ -51,8 +51,7 @@ fn trial<F: Future<Output = Outcome> + 'static>(name: &str, test: fn(TestContext
         runtime.block_on(async {
             let sandbox = Sandbox::new()?;
             let config = Config {
-                node_grace_seconds: GRACE_SECONDS,
-                metrics: true,
+                node_grace_seconds: Some(GRACE_SECONDS),
                 ..Config { nodes: Config::new("a", 3).nodes, ..sandbox.config("a") }
             };
             let cluster = launch(config, DEADLINE).await?;

@@ -130,9 +130,9 @@ impl ScenarioContext {
         self.fault_context.progress.as_ref()
     }
 
-    /// The objects of the deployment that runs, as they were applied.
+    /// The objects of the deployment that runs, as they were applied, and those that operators have created for them.
     pub fn deployed_objects(&self) -> &[Value] {
-        &self.release.objects
+        &self.release.deployed
     }
 
     /// The deployed objects as rendered from the manifests, before stand-ins replace images and arguments.

@@ -40,6 +40,8 @@ mod listing;
 mod noticed;
 mod outside;
 mod overload;
+pub mod phases;
+mod placement;
 pub mod plan;
 mod recorder;
 pub mod release;

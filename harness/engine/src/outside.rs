@@ -13,6 +13,7 @@ use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::certificate::{self, ServerCertificate};
 use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_core::manifests::entrance::Entrance;
 use gauntlet_core::remark::Remark;
 use k8s_openapi::api::core::v1;
 use k8s_openapi::api::networking::v1::Ingress;
@@ -58,6 +59,12 @@ impl ScenarioContext {
         for endpoint in self.endpoints.iter() {
             if !endpoint.is_outside() {
                 reached.push(endpoint.clone());
+                continue;
+            }
+            if let Some(Entrance { service: (namespace, name), .. }) = &endpoint.entrance {
+                let service = Api::<v1::Service>::namespaced(self.access().client.clone(), namespace).get(name).await;
+                let service = service.with_context(|| format!("cannot read Service {namespace}/{name}"))?;
+                reached.push(Endpoint { address: service.spec.and_then(|spec| spec.cluster_ip), ..endpoint.clone() });
                 continue;
             }
             match choose(&entrances.ways(endpoint.host())) {

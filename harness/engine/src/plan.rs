@@ -2,6 +2,7 @@
 
 use crate::scenario::Scenario;
 use crate::setup::System;
+use gauntlet_cluster::Kubernetes;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::scenario::ClusterNeed;
@@ -16,12 +17,14 @@ pub struct Planned {
     pub scenario: &'static dyn Scenario,
     /// Counted from 1, with `--repeat`.
     pub repetition: u32,
+    /// Set if the run has several versions of Kubernetes.
+    pub kubernetes: Option<Kubernetes>,
 }
 
 impl Planned {
     /// Unique within the run.
     pub fn name(&self) -> String {
-        name_of(self.scenario.info().name, self.repetition)
+        name_of(self.scenario.info().name, self.kubernetes, self.repetition)
     }
 
     /// Whether it deploys the release that `--from` names first.
@@ -40,9 +43,18 @@ impl Planned {
     }
 }
 
-/// The name of a scenario's repetition, counted from 1.
-pub(crate) fn name_of(scenario: &str, repetition: u32) -> String {
-    if repetition == 1 { scenario.to_owned() } else { format!("{scenario}#{repetition}") }
+/// The name of a scenario's repetition, counted from 1, as in `drain.nodes@1.32.3#2`.
+pub(crate) fn name_of(scenario: &str, kubernetes: Option<Kubernetes>, repetition: u32) -> String {
+    let name = kubernetes.map_or_else(|| scenario.to_owned(), |version| format!("{scenario}@{version}"));
+    if repetition == 1 { name } else { format!("{name}#{repetition}") }
+}
+
+/// The whole plan for each of several versions in turn. Unchanged for one version.
+pub fn on_each(planned: Vec<Planned>, versions: &[Kubernetes]) -> Vec<Planned> {
+    let on = |version: &Kubernetes| {
+        planned.iter().map(|it| Planned { kubernetes: Some(*version), ..*it }).collect::<Vec<_>>()
+    };
+    if versions.len() > 1 { versions.iter().flat_map(on).collect() } else { planned }
 }
 
 /// The selected scenarios, `repeat` times over.
@@ -62,7 +74,7 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
         return Err(Error::input("nothing is left to run: --skip excludes every selected scenario"));
     }
     Ok((1..=repeat)
-        .flat_map(|repetition| selected.iter().map(move |&scenario| Planned { scenario, repetition }))
+        .flat_map(|repetition| selected.iter().map(move |&scenario| Planned { scenario, repetition, kubernetes: None }))
         .collect())
 }
 
@@ -87,7 +99,7 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
         let mut deployments = [system, &with_programs].into_iter().filter_map(System::deployment);
         !lacks_previous
             && deployments.any(|it| {
-                applies(*scenario, it).is_ok() && scenario.check_manifests(it, &objects, |_| vec![]).is_none()
+                applies(*scenario, it).is_ok() && scenario.check_manifests(it, &objects, &Ok(vec![])).is_none()
             })
     };
     planned.iter().filter(|it| it.repetition == 1).map(|it| it.scenario).filter(needs_cluster).collect()

@@ -7,11 +7,12 @@ use crate::startup::{NotUp, Start};
 use crate::supplies;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::diagnostics::learn_secrets;
-use gauntlet_cluster::images::listens_on;
+use gauntlet_cluster::images::{has_stand_in, listens_on};
 use gauntlet_cluster::render::Renderer;
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::{Created, Workload, workloads};
 use gauntlet_cluster::{Provider, prerequisites, tokens};
 use gauntlet_core::manifests::endpoint::{self, Endpoint};
+use gauntlet_core::manifests::entrance;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Check, CheckResult, Error, Finding};
@@ -32,16 +33,31 @@ pub struct Release {
     pub endpoints: Arc<[Endpoint]>,
     /// Ports on which stand-ins answer and the real programs may not.
     pub(crate) undeclared_ports: Arc<[UndeclaredPort]>,
+    /// The objects, and on a cluster also those that operators have created.
+    pub(crate) deployed: Arc<[Value]>,
+    /// See [`Created::unserved`].
+    pub(crate) unserved: Arc<[(String, bool)]>,
 }
 
 impl Release {
     pub fn new(system: System, objects: Vec<Value>) -> Self {
         let deployment = system.deployment();
         let workloads = deployment.map(|deployment| expected_workloads(deployment, &objects));
-        let objectives = deployment.into_iter().flat_map(|deployment| deployment.endpoints());
-        let endpoints = endpoint::asked(endpoint::endpoints(&objects), objectives).into();
-        let undeclared_ports = undeclared_ports(&objects, listens_on).into();
-        Self { workloads: workloads.unwrap_or_default().into(), endpoints, undeclared_ports, system, objects }
+        let (endpoints, undeclared_ports) =
+            (endpoints(&system, &objects), undeclared_ports(&objects, listens_on).into());
+        let (workloads, deployed) = (workloads.unwrap_or_default().into(), objects.clone().into());
+        Self { workloads, endpoints, undeclared_ports, deployed, unserved: Arc::default(), system, objects }
+    }
+
+    /// The release on a cluster on which operators have created more. Their jobs and single pods come and go under
+    /// names of the operator's choice, so they are no workloads.
+    pub(crate) fn with_created(&self, mut created: Created) -> Self {
+        created.objects.retain(|object| object["kind"] != "Job" && object["kind"] != "Pod");
+        let further = workloads(&created.objects).into_iter().filter(|it| !self.workloads.contains(it));
+        let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects).collect();
+        let (workloads, endpoints) =
+            (self.workloads.iter().cloned().chain(further).collect(), endpoints(&self.system, &deployed));
+        Self { workloads, endpoints, deployed, unserved: created.unserved.into(), ..self.clone() }
     }
 
     /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
@@ -72,6 +88,16 @@ impl Release {
     pub async fn replaces_all(&self) -> Result<bool, Error> {
         Ok(matches!(self.system.render().await?.by, Renderer::Helm { .. }))
     }
+}
+
+/// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.
+fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
+    let objectives = system.deployment().into_iter().flat_map(|deployment| deployment.endpoints());
+    let mut endpoints = endpoint::asked(endpoint::endpoints(objects), objectives);
+    let is_real =
+        |container: &Value| !has_stand_in(container["image"].as_str().unwrap_or_default(), &system.contract.images);
+    endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
+    endpoints.into()
 }
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
@@ -151,6 +177,11 @@ impl ScenarioContext {
     /// Ports of the deployment on which stand-ins answer and the real programs may not: nothing is judged of them.
     pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
         &self.release.undeclared_ports
+    }
+
+    /// The custom resources for which nothing was created, as `Kind namespace/name`, and whether each has a status.
+    pub fn unserved_resources(&self) -> &[(String, bool)] {
+        &self.release.unserved
     }
 
     /// The release that is to take the place of the deployed one.

@@ -7,7 +7,8 @@ use gauntlet_core::Seed;
 const NAMING: [&str; 7] = ["--system", "--overlay", "--mutant", "--cluster", "--only", "--skip", "--disable"];
 
 /// The parts that a rerun command adds to the original arguments.
-const ADDED: [&str; 6] = ["--expect-digest system=", ",overlay=", ",images=", "--seed", "--exact", "--only"];
+const ADDED: [&str; 7] =
+    ["--expect-placement", "--expect-digest system=", ",overlay=", ",images=", "--seed", "--exact", "--only"];
 
 /// A run's arguments, in shell syntax.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,11 +27,17 @@ impl RerunCommand {
         format!("{}{} --seed {seed} {}", self.command, self.previous, self.selection).trim_end().to_owned()
     }
 
-    /// Repeats one scenario as it was in its repetition, by itself.
-    pub fn scenario(&self, planned: &Planned, seed: Seed) -> String {
+    /// Repeats one scenario as it was in its repetition, by itself. `placement` is the one that it had.
+    pub fn scenario(&self, planned: &Planned, seed: Seed, placement: Option<&str>) -> String {
         let name = planned.scenario.info().name;
         let previous = if planned.starts_from_previous_release() { self.previous.as_str() } else { "" };
-        format!("{}{previous} --seed {} --exact --only {name}", self.command, planned.repetition_seed(seed))
+        let version = planned.kubernetes.map(|version| format!(" --kubernetes {version}")).unwrap_or_default();
+        let placement = placement.map(|placement| format!(" --expect-placement {placement}")).unwrap_or_default();
+        format!(
+            "{}{previous}{version}{placement} --seed {} --exact --only {name}",
+            self.command,
+            planned.repetition_seed(seed)
+        )
     }
 
     /// The options and their name values, which are never redacted even if a Secret contains them.

@@ -13,13 +13,13 @@ use crate::setup::{Stages, System, elapsed_ms};
 use crate::supplies;
 use crate::worker;
 use gauntlet_chaos::Journal;
-use gauntlet_cluster::{Provider, tokens};
+use gauntlet_cluster::validation::Validator;
+use gauntlet_cluster::{Kubernetes, Provider, tokens};
 use gauntlet_core::baseline::{Baseline, Measurement, Origin};
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
 use gauntlet_core::inapplicable::Inapplicable;
-use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::run::judged_nothing;
@@ -40,7 +40,7 @@ pub struct Options {
     pub system: System,
     pub provider: Arc<dyn Provider>,
     /// Validates objects without a cluster.
-    pub refusals: Refusals,
+    pub validator: Arc<dyn Validator>,
     pub scenarios: Vec<Planned>,
     pub seed: Seed,
     /// Number of clusters that run concurrently.
@@ -64,6 +64,8 @@ pub struct Options {
     pub rerun: RerunCommand,
     /// The expected digests of the deployment.
     pub expected: Expected,
+    /// The placement of the run that is repeated, as [`gauntlet_core::placement::encode`] wrote it.
+    pub expected_placement: Option<String>,
     pub diagnostics: diagnostics::DiagnosticsOptions,
     /// The baseline that metrics are compared with at the end of the run.
     pub baseline: Option<Baseline>,
@@ -97,6 +99,8 @@ struct State {
     left_something: bool,
     /// The scenarios that have a verdict.
     judged: BTreeSet<String>,
+    /// By scenario, as commands carry them.
+    placements: BTreeMap<String, String>,
     /// Until it is reported.
     start_failure: Option<StartFailure>,
 }
@@ -154,8 +158,31 @@ impl Shared {
     }
 
     /// The results of a scenario that only checks the manifests.
-    pub fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
-        planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered, self.options.refusals)
+    pub async fn check_manifests(&self, planned: &Planned) -> Option<Vec<CheckResult>> {
+        let refusals = match planned.scenario.asks_api_server() {
+            true => {
+                let asked = self.options.validator.refusals(&self.rendered, planned.kubernetes);
+                self.interrupted.run_until_cancelled(asked).await.unwrap_or_else(|| Err(Error::harness("interrupted")))
+            }
+            false => Ok(vec![]),
+        };
+        planned.scenario.check_manifests(self.options.system.deployment()?, &self.rendered, &refusals)
+    }
+
+    /// Queues the scenarios of the next version of Kubernetes, on which a deployment that did not start is tried again.
+    fn begin(&self, scenarios: &[Planned]) {
+        let mut state = self.state();
+        state.queue = scenarios.iter().copied().collect();
+        state.given_up.take_if(|why| matches!(why, GivenUp::NotStarted));
+    }
+
+    /// Keeps a scenario's placement for the command that repeats it.
+    pub fn placed(&self, scenario: &str, placement: String) {
+        self.state().placements.insert(scenario.to_owned(), placement);
+    }
+
+    pub fn placement(&self, scenario: &str) -> Option<String> {
+        self.state().placements.get(scenario).cloned()
     }
 
     /// Aborts the run. The first reason counts.
@@ -177,9 +204,9 @@ impl Shared {
     }
 
     /// The name of the scenario's first repetition that has no verdict.
-    pub fn unjudged_name(&self, scenario: &str) -> String {
+    pub fn unjudged_name(&self, scenario: &str, kubernetes: Option<Kubernetes>) -> String {
         let state = self.state();
-        let mut names = (1..u32::MAX).map(|repetition| plan::name_of(scenario, repetition));
+        let mut names = (1..u32::MAX).map(|repetition| plan::name_of(scenario, kubernetes, repetition));
         names.find(|name| !state.judged.contains(name)).unwrap_or_else(|| scenario.to_owned())
     }
 
@@ -369,7 +396,6 @@ async fn execute(
     let deployment = options.system.deployment();
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
     let workers = options.parallel.clamp(1, options.scenarios.len().max(1));
-    let queue = options.scenarios.iter().copied().collect();
     let (previous, setup_error) = match (&options.system.previous, setup_error) {
         (Some(previous), None) => match Release::before(previous, options.provider.as_ref(), &supplied).await {
             Ok(release) => (Some(Arc::new(release)), None),
@@ -396,10 +422,15 @@ async fn execute(
         collector,
         journal,
         interrupted,
-        state: Mutex::new(State { queue, given_up: setup_error.map(GivenUp::Error), ..State::default() }),
+        state: Mutex::new(State { given_up: setup_error.map(GivenUp::Error), ..State::default() }),
     });
-    futures::future::join_all((1..=workers).map(|worker| worker::work(shared.clone(), worker))).await;
-    worker::report_start_failure(&shared, None);
+    for (round, scenarios) in shared.options.scenarios.chunk_by(|a, b| a.kubernetes == b.kubernetes).enumerate() {
+        shared.begin(scenarios);
+        // The number of a worker is part of the ids of its clusters.
+        futures::future::join_all((1..=workers).map(|worker| worker::work(shared.clone(), round * workers + worker)))
+            .await;
+        worker::report_start_failure(&shared, None);
+    }
     let exit = shared.exit();
     shared.options.baseline.as_ref().map_or(exit, |baseline| shared.compare_with_baseline(baseline, exit))
 }

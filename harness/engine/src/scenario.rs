@@ -54,12 +54,17 @@ pub trait Scenario: RunBoxed + Send + Sync {
         &[]
     }
 
+    /// Whether [`Self::check_manifests`] uses its `refusals`, for which an API server is started.
+    fn asks_api_server(&self) -> bool {
+        false
+    }
+
     /// Checks the rendered manifests alone. A scenario that returns results needs no cluster and is never run on one.
     fn check_manifests(
         &self,
         _deployment: Deployment<'_>,
         _objects: &[Value],
-        _refusals: Refusals,
+        _refusals: &Refusals,
     ) -> Option<Vec<CheckResult>> {
         None
     }

@@ -3,6 +3,7 @@
 use crate::bus::Emitter;
 use crate::context::EventProgress;
 use crate::diagnostics::{self, Collector, Target};
+use crate::phases::{self, Inputs};
 use crate::release::Release;
 use crate::replicas::Replicas;
 use crate::startup::{self, NotUp, Start};
@@ -11,7 +12,7 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::render::{Rendered, Renderer};
-use gauntlet_cluster::startup::Workload;
+use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites, render};
 use gauntlet_core::contract::Deployment;
@@ -20,7 +21,7 @@ use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::store::RestoreStep;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::lint::WITHOUT_NAME;
-use gauntlet_core::manifests::{Manifest, Manifests};
+use gauntlet_core::manifests::{Manifest, Manifests, custom};
 use gauntlet_core::remark::Remark;
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{CheckResult, Contract, Error, Observations};
@@ -34,6 +35,9 @@ use tokio_util::sync::CancellationToken;
 
 /// The time for the diagnostics of an interrupted start. Users interrupt a start that hangs, and then need to know why.
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
+
+/// How often operators may answer ready workloads with further ones.
+const OPERATOR_ROUNDS: usize = 20;
 
 /// The system under test and the location of its manifests.
 #[derive(Clone)]
@@ -56,6 +60,8 @@ pub struct System {
     pub left_out: Vec<Value>,
     /// The objects as they were read, where Gauntlet has added to them or left some out.
     pub given: Option<Vec<Value>>,
+    /// Which input each object is from, if there are several.
+    pub inputs: Arc<Inputs>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
     /// `previous` comes from the contract's migration and not from `--from`: only scenarios that migrate use it.
@@ -80,6 +86,7 @@ impl System {
             mutant,
             restrictor: LoadRestrictor::default(),
             given: None,
+            inputs: Arc::default(),
             remarks,
             accepted,
             disabled,
@@ -264,6 +271,8 @@ fn all_named(objects: &[Value]) -> Result<(), Error> {
 pub struct Deployed {
     pub cluster: Arc<dyn Cluster>,
     pub view: Arc<View>,
+    /// With what operators have created on this cluster.
+    pub(crate) release: Arc<Release>,
     /// A scenario has run on it.
     pub used: bool,
     /// As they were right after the deployment.
@@ -310,6 +319,8 @@ pub struct Deployer<'a> {
     pub scenario: &'a str,
     pub provider: &'a dyn Provider,
     pub release: &'a Release,
+    /// Another release is going to replace this one, and must not remove what operators have created.
+    pub is_upgraded: bool,
     /// Group the nodes into zones of several nodes each.
     pub has_zones: bool,
     /// The user set the number of nodes.
@@ -372,9 +383,12 @@ impl Deployer<'_> {
                 return Err(ended.into());
             }
         };
-        let Err(cause) = installed else {
-            let replicas = Replicas::of(&self.release.objects, &self.release.workloads, &view.snapshot());
-            return Ok(Deployed { cluster, view, used: false, replicas });
+        let cause = match installed {
+            Ok(release) => {
+                let replicas = Replicas::of(&release.objects, &release.workloads, &view.snapshot());
+                return Ok(Deployed { cluster, view, release: Arc::new(release), used: false, replicas });
+            }
+            Err(cause) => cause,
         };
         let mut bounds = self.collector.bounds();
         if self.interrupted.is_cancelled() {
@@ -388,7 +402,7 @@ impl Deployer<'_> {
         Err(Failed { cause, kept: None })
     }
 
-    async fn install(&self, stages: &Stages<'_>, cluster: &dyn Cluster, view: &View) -> Result<(), NotUp> {
+    async fn install(&self, stages: &Stages<'_>, cluster: &dyn Cluster, view: &View) -> Result<Release, NotUp> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
         let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
@@ -402,8 +416,6 @@ impl Deployer<'_> {
         let namespaces = diagnostics::namespaces(system);
         // Register secrets with the redactor before the system can log them.
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
-        self.apply(stages, access).await?;
-        let within = system.contract.steady_state.within;
         let start = Start {
             scenario: self.scenario,
             system,
@@ -414,23 +426,61 @@ impl Deployer<'_> {
             view,
             redactor: self.collector.redactor(),
         };
-        // A deployment that does not come up is a result, and no error of this stage.
-        let finish = async {
-            match start.finish(&progress).await {
-                Err(NotUp::Error(error)) => Err(error),
-                Err(NotUp::Broken(results)) => Ok(Err(NotUp::Broken(results))),
-                Ok(()) => Ok(Ok(())),
-            }
-        };
-        stages.stage(Stage::SteadyState, format!("within {within}"), finish).await??;
+        let mut phases = phases::of(&self.release.objects, &system.inputs).into_iter().peekable();
+        while let Some(objects) = phases.next() {
+            let (applied, is_last) = (workloads(&objects), phases.peek().is_none());
+            let is_due = |it: &&Workload| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
+            let own: Vec<Workload> = self.release.workloads.iter().filter(is_due).cloned().collect();
+            self.apply(stages, access, objects).await?;
+            steady(stages, Start { workloads: &own, ..start }, &progress).await?;
+        }
+        let created = self.await_operators(stages, start, &progress).await?;
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
-        Ok(())
+        let release = self.release.with_created(created);
+        let names = release.workloads[self.release.workloads.len()..]
+            .iter()
+            .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name));
+        if let workloads @ [_, ..] = &names.collect::<Vec<_>>()[..] {
+            self.emitter.emit(Event::Remark { remark: Remark::CreatedByOperators { workloads: workloads.to_vec() } });
+        }
+        Ok(if self.is_upgraded { Release { deployed: self.release.deployed.clone(), ..release } } else { release })
     }
 
-    async fn apply(&self, stages: &Stages<'_>, access: &Access) -> Result<(), NotUp> {
+    /// Waits until what operators create for the custom resources is up. They may create more only then.
+    async fn await_operators(
+        &self,
+        stages: &Stages<'_>,
+        start: Start<'_>,
+        progress: &EventProgress,
+    ) -> Result<Created, NotUp> {
+        let manifests = Manifest::rendered(&self.release.objects);
+        // A contract names the workloads of operators that it only assumes.
+        let resources = custom::active(&manifests, start.system.has_own_contract());
+        if resources.is_empty() {
+            return Ok(Created::default());
+        }
+        let namespaces = start.namespaces.iter().map(String::as_str).collect();
+        let operators = Operators { access: start.cluster.access(), manifests: &manifests, resources, namespaces };
+        let (begun, mut awaited) = (tokio::time::Instant::now(), Vec::new());
+        for _ in 1..OPERATOR_ROUNDS {
+            let created = operators.await_created(begun, progress).await?;
+            // An operator deletes its jobs and single pods when it likes.
+            let mut found = workloads(&created.objects);
+            found.retain(|workload| workload.is_serving() && workload.kind != "Pod");
+            if found.iter().all(|workload| awaited.contains(workload)) {
+                return Ok(created);
+            }
+            steady(stages, Start { workloads: &found, ..start }, progress).await?;
+            awaited = found;
+        }
+        Err(Error::harness(format!("operators are still creating workloads after {OPERATOR_ROUNDS} rounds")).into())
+    }
+
+    async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), NotUp> {
+        let detail = format!("{} objects", objects.len());
         // An invalid object is a check result, not an error of this stage.
         let apply = async {
-            match apply::apply_or_refusals(access, self.run, self.release.objects.clone()).await {
+            match apply::apply_or_refusals(access, self.run, objects).await {
                 Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|it| it.is_invalid) => Ok(refusals),
                 Err(error) => Err(Error::from(error)),
                 Ok(warned) => {
@@ -441,12 +491,23 @@ impl Deployer<'_> {
                 }
             }
         };
-        let refusals = stages.stage(Stage::Apply, format!("{} objects", self.release.objects.len()), apply).await?;
+        let refusals = stages.stage(Stage::Apply, detail, apply).await?;
         if refusals.is_empty() {
             return Ok(());
         }
         Err(NotUp::Broken(vec![startup::not_accepted(self.scenario, refusals)]))
     }
+}
+
+/// Waits for the steady state, as a stage. A deployment that does not come up is a result, and no error of that stage.
+async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), NotUp> {
+    let finish = async {
+        match start.finish(progress).await {
+            Err(NotUp::Error(error)) => Err(error),
+            finished => Ok(finished),
+        }
+    };
+    stages.stage(Stage::SteadyState, format!("within {}", start.system.contract.steady_state.within), finish).await?
 }
 
 /// The applied workloads plus others that the contract names, since operators create workloads too.

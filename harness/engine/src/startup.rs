@@ -92,6 +92,7 @@ pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter)
 }
 
 /// The start of a deployment on a cluster.
+#[derive(Clone, Copy)]
 pub(crate) struct Start<'a> {
     /// The scenario to which the results belong.
     pub scenario: &'a str,

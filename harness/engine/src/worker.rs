@@ -5,6 +5,7 @@ use crate::diagnostics;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::folder::Folder;
 use crate::overload::{LateRules, Processors};
+use crate::placement;
 use crate::plan::{Planned, skip_reason, too_few_nodes};
 use crate::recorder::Recorder;
 use crate::release::{self, Release};
@@ -51,7 +52,7 @@ pub(crate) async fn work(shared: Arc<Shared>, worker: usize) {
             }
             continue;
         }
-        if let Some(checks) = shared.check_manifests(&planned) {
+        if let Some(checks) = shared.check_manifests(&planned).await {
             finish_with(&shared, (&planned.name(), &planned), shared.options.system.counted(checks), None);
             continue;
         }
@@ -137,7 +138,7 @@ fn not_started(shared: &Shared, planned: &Planned) {
 /// was not planned. Returns whether there was a failure to report.
 pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
     let Some(StartFailure { planned, checks }) = shared.take_start_failure() else { return false };
-    let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO), Planned::name);
+    let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
     // These failures cannot be accepted, because nothing else was tested.
     let seen = Observations { checks, ..Observations::default() };
     finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned));
@@ -201,6 +202,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         beforehand: vec![],
         needs: shared.needs.clone(),
         workers: given_size.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
+        kubernetes: planned.kubernetes,
         images: vec![],
         detached: options.keep != Keep::Never,
         port: 0,
@@ -223,6 +225,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         scenario: if next.is_some() { planned.scenario.info().name } else { startup::SCENARIO },
         provider: options.provider.as_ref(),
         release,
+        is_upgraded: next.is_some(),
         has_zones,
         has_given_size: given_size.is_some(),
         run: options.run.as_str(),
@@ -295,6 +298,7 @@ async fn run_on(shared: &Shared, planned: &Planned, mut deployed: Deployed) -> O
         deadline_ms: u64::try_from(info.deadline.0.as_millis()).unwrap_or(u64::MAX),
     });
     deployed.used = true;
+    placement::record(shared, &ctx);
     let recorder = Recorder::start(&ctx, diagnostics::namespaces(&shared.options.system));
     let result = match attempt(shared, planned, &ctx).await {
         Ok(()) => Ok(()),
@@ -366,7 +370,7 @@ fn has_open_faults(shared: &Shared, deployed: &Deployed) -> bool {
 fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioContext {
     let name = planned.name();
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: Some(name.clone()) };
-    let (release, next) = releases(shared, planned);
+    let (release, (_, next)) = (&deployed.release, releases(shared, planned));
     ScenarioContext {
         info: planned.scenario.info(),
         contract: shared.options.system.contract.clone(),
@@ -490,7 +494,7 @@ fn finish(
         verdict,
         observations,
         took_ms,
-        rerun: shared.options.rerun.scenario(planned, shared.options.seed),
+        rerun: shared.options.rerun.scenario(planned, shared.options.seed, shared.placement(name).as_deref()),
         diagnostics,
     });
 }

@@ -52,6 +52,15 @@ impl Running {
     fn admin(&self) -> Client {
         Client::new(&self.info.admin_socket)
     }
+
+    /// Why its server has exited, as far as that was reported to this process.
+    async fn why_ended(&self) -> Error {
+        let failure = async { self.handle.lock().await.as_mut()?.failure().await };
+        let failure = tokio::time::timeout(REQUEST_TIMEOUT, failure).await.ok().flatten();
+        let why = failure.map_or(String::new(), |failure| format!(": {failure}"));
+        Error::harness(format!("the server of the embedded cluster has exited{why}"))
+            .hint("check whether something killed it: journalctl -k")
+    }
 }
 
 /// Awaits a request to the cluster's server, with a timeout.
@@ -286,8 +295,7 @@ impl Cluster for Running {
         // An error also counts as a response.
         let ask = || async { drop(admin.info().await) };
         tokio::select! {
-            () = gone => Error::harness("the server of the embedded cluster has exited")
-                .hint("check whether something killed it: journalctl -k"),
+            () = gone => self.why_ended().await,
             () = silence::lasting(ask, progress) => silence::error(),
             error = program_replaced() => error,
         }

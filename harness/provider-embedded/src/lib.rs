@@ -1,6 +1,7 @@
-//! The default provider, `embedded`: clusters of Gauntlet's built-in Kubernetes.
+//! The default provider, `embedded`: Kubernetes' own control plane with Gauntlet's nodes and network.
 //!
 //! - [`cluster`]: a running cluster and its node-level operations
+//! - [`control_plane`]: the programs of Kubernetes; [`extensions`]: webhooks that cannot be served here
 //! - [`ids`]: user and group ids that pods need
 //! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stand-ins
 //! - [`nearest`]: programs in place of others that speak the same protocol
@@ -10,6 +11,8 @@
 //! Only the program and tests depend on this crate, so that a change of the embedded Kubernetes rebuilds nothing else.
 
 mod cluster;
+mod control_plane;
+mod extensions;
 mod ids;
 mod images;
 mod nearest;
@@ -39,17 +42,15 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Mutex;
 
+pub use control_plane::ControlPlane;
 pub use gauntlet_embedded::AllowedHost;
 pub use gauntlet_embedded::images::{Mirror, Policy, Settings};
-/// API validation without a cluster: which kinds are namespaced, and the errors for objects that the API server would
-/// reject.
-pub use gauntlet_embedded::refusals;
 /// Programs that launch such clusters call it first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
 pub use pulls::Wanted;
 
-/// Timeout for a new cluster's API to respond. It takes about a second, or longer on a loaded machine.
-const READY_WITHIN: Duration = Duration::from_secs(60);
+/// Timeout for a new cluster's API to respond. It takes a few seconds, or longer on a loaded machine.
+const READY_WITHIN: Duration = Duration::from_secs(120);
 
 /// Timeout for stopping a cluster. Its pods are killed without a grace period.
 const ENDED_WITHIN: Duration = Duration::from_secs(60);
@@ -90,9 +91,6 @@ const POD_START_MILLISECONDS: u32 = 1000;
 /// configures.
 const DNS_CACHE_SECONDS: RangeInclusive<u32> = 5..=30;
 
-/// `namespaceDeletionGracePeriod` of Kubernetes' namespace controller.
-const NAMESPACE_GRACE_SECONDS: u32 = 5;
-
 /// The reserved node, as the embedded cluster names it.
 const RESERVED_NODE: &str = "control-plane";
 
@@ -100,6 +98,7 @@ const RESERVED_NODE: &str = "control-plane";
 #[derive(Clone)]
 pub struct Embedded {
     pub state_dir: PathBuf,
+    pub control_plane: ControlPlane,
     /// Whether pods may access this machine's files and devices.
     pub host_access: bool,
     /// Whether Services, NetworkPolicies and DNS follow the pods at once, and all images are on all nodes.
@@ -118,8 +117,16 @@ pub struct Pulls(Arc<OnceLock<Pulled>>);
 
 impl Default for Embedded {
     fn default() -> Self {
-        let (host_access, ideal, dns_ttl, allowed_hosts, pulled) = Default::default();
-        Self { state_dir: gauntlet_embedded::default_state_dir(), host_access, ideal, dns_ttl, allowed_hosts, pulled }
+        let (control_plane, host_access, ideal, dns_ttl, allowed_hosts, pulled) = Default::default();
+        Self {
+            state_dir: gauntlet_embedded::default_state_dir(),
+            control_plane,
+            host_access,
+            ideal,
+            dns_ttl,
+            allowed_hosts,
+            pulled,
+        }
     }
 }
 
@@ -133,8 +140,8 @@ impl Provider for Embedded {
         false
     }
 
-    fn adapt(&self, mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
-        objects.retain(has_effect);
+    fn adapt(&self, objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
+        let mut objects = extensions::served(objects, images);
         objects.iter_mut().filter(|object| object["kind"] == "StorageClass").for_each(provision_here);
         // Nodes are all alike.
         objects.iter_mut().for_each(|object| drop(place_anywhere(object)));
@@ -177,9 +184,10 @@ impl Provider for Embedded {
         config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
         config.state_dir.clone_from(&self.state_dir);
         config.detached = wanted.detached;
-        // Only detached clusters, which people use, get the grace period. In a run it would only delay namespace
-        // deletion.
-        config.namespace_grace_seconds = if wanted.detached { NAMESPACE_GRACE_SECONDS } else { 0 };
+        config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
+        let tools = gauntlet_programs::releases::tools().map(|release| release.programs[0]);
+        config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
+        config.programs.retain(|_, path| !path.starts_with("/usr"));
         config.port = wanted.port;
         config.host_access = self.host_access;
         if !self.ideal {
@@ -193,7 +201,6 @@ impl Provider for Embedded {
         let dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
         config.dns_cache_seconds = dns_cache_seconds;
         config.zones = true;
-        config.metrics = true;
         config.images = images::recipes(&wanted.images, &program);
         if let Some(pulled) = self.pulled.0.get() {
             (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
@@ -245,11 +252,6 @@ impl Provider for Embedded {
     }
 }
 
-/// API groups whose objects have no effect on embedded clusters. Deployments run without them: they only extend the API
-/// or tune the API server.
-const WITHOUT_EFFECT: [&str; 4] =
-    ["admissionregistration.k8s.io", "apiregistration.k8s.io", "certificates.k8s.io", "flowcontrol.apiserver.k8s.io"];
-
 /// Provisioners that embedded clusters support by name: manually created volumes and node-local volumes.
 const KNOWN_PROVISIONERS: [&str; 2] = ["kubernetes.io/no-provisioner", gauntlet_embedded::LOCAL_PROVISIONER];
 
@@ -277,11 +279,6 @@ fn on_pod_network(mut object: Value) -> Value {
         }
     }
     object
-}
-
-fn has_effect(object: &Value) -> bool {
-    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map(|(group, _)| group);
-    group.is_none_or(|group| !WITHOUT_EFFECT.contains(&group))
 }
 
 /// A cluster as `gauntlet cluster list` shows it.
@@ -400,16 +397,6 @@ mod tests {
     #[test]
     fn a_program_that_the_harness_finds_is_found_by_the_cluster() {
         assert_eq!(gauntlet_cluster::host::programs::search_path(), gauntlet_embedded::search_path());
-    }
-
-    #[test]
-    fn api_extensions_are_omitted_and_other_objects_kept() {
-        let object =
-            |version: &str, kind: &str| json!({"apiVersion": version, "kind": kind, "metadata": {"name": "a"}});
-        let (settings, policy) = (object("v1", "ConfigMap"), object("networking.k8s.io/v1", "NetworkPolicy"));
-        let extension = object("apiregistration.k8s.io/v1", "APIService");
-        let adapted = Embedded::default().adapt(vec![settings.clone(), extension, policy.clone()], &[]);
-        assert_eq!(adapted, [settings, policy]);
     }
 
     #[test]

@@ -11,7 +11,6 @@ const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 pub fn recipe(program: NearestProgram, image: &str) -> ImageSpec {
     let (script, working_dir, requires) = match program {
         NearestProgram::RedisForDragonfly => (include_str!("nearest/dragonfly.sh"), "/data", "redis-server"),
-        NearestProgram::SeaweedfsForMinio => (include_str!("nearest/minio.sh"), "/", "weed"),
     };
     ImageSpec {
         images: vec![format!("{image}:*")],
@@ -47,16 +46,5 @@ mod tests {
             assert_eq!(started(arguments), format!("server{expected} --protected-mode no\n"), "{arguments:?}");
         }
         assert_eq!(started(&["echo", "hello"]), "hello\n");
-    }
-
-    #[test]
-    fn distributed_minio_is_rejected() {
-        for volumes in [&["http://minio-{0...3}/data"][..], &["/data{1...4}"], &["/a", "/b"]] {
-            let entrypoint = recipe(NearestProgram::SeaweedfsForMinio, "image").entrypoint;
-            let mut command = Command::new(&entrypoint[0]);
-            let output = command.args(&entrypoint[1..]).arg("server").args(volumes).output().unwrap();
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            assert!(!output.status.success() && stderr.contains("cannot have"), "{volumes:?}: {stderr}");
-        }
     }
 }

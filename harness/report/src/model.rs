@@ -93,13 +93,18 @@ impl RunModel {
                 self.started_ms = at;
             }
             Event::DeploymentDigest { digest, differs } => self.deployed = Some((digest.clone(), differs.clone())),
+            Event::Placement { .. } => {}
             Event::Images { images } => self.supplies.extend(images.clone()),
             // Several scenarios may emit the same remark.
             Event::Remark { remark } if self.remarks.contains(remark) => {}
             Event::Remark { remark } => self.remarks.push(remark.clone()),
             Event::ClusterReady { kubernetes, nodes, found, .. } => {
                 self.found.clone_from(found);
-                self.kubernetes = Some(kubernetes.clone());
+                match &mut self.kubernetes {
+                    Some(known) if known.split(", ").any(|version| version == kubernetes) => {}
+                    Some(known) => *known = format!("{known}, {kubernetes}"),
+                    None => self.kubernetes = Some(kubernetes.clone()),
+                }
                 self.nodes.clone_from(nodes);
             }
             Event::StageStarted { stage, detail } => self.stages.push((*stage, detail.clone(), None)),

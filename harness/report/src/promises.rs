@@ -178,9 +178,9 @@ fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
     judges.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }
 
-/// The name of a scenario without the number of its repetition.
+/// The name of a scenario without its version of Kubernetes and the number of its repetition.
 fn unnumbered(name: &str) -> &str {
-    name.split('#').next().unwrap_or(name)
+    name.split(['@', '#']).next().unwrap_or(name)
 }
 
 /// Whether a scenario's observations count: every fault is proven, and no error occurred.

@@ -2,6 +2,8 @@
 
 use super::{ImageArgs, SystemArgs};
 use clap::{Args, Subcommand};
+use gauntlet_cluster::Kubernetes;
+use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 use std::path::PathBuf;
 
@@ -43,9 +45,12 @@ pub struct KindArgs {
     #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "NAME|FILE")]
     pub kind_config: Option<String>,
 
-    /// Kubernetes version, e.g. 1.35; kind/images.yaml lists them. Overrides images in the file of --kind-config
-    #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "VERSION")]
-    pub kubernetes: Option<String>,
+    /// Kubernetes version, e.g. 1.32; for embedded clusters also several, separated by commas, to run all scenarios on each
+    ///
+    /// Embedded clusters run 1.29 and later. For kind, kind/images.yaml lists the versions, and this overrides images in the file of
+    /// --kind-config.
+    #[arg(long, hide_short_help = true, help_heading = CLUSTER, value_delimiter = ',', value_name = "VERSION")]
+    pub kubernetes: Vec<String>,
 
     /// Node image, e.g. from `kind build node-image`. Overrides images in the file of --kind-config
     #[arg(long, hide_short_help = true, help_heading = KIND, conflicts_with = "kubernetes", value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "IMAGE")]
@@ -58,6 +63,21 @@ pub struct KindArgs {
     /// Timeout for nodes to become ready, and then for the agents on them, e.g. 10m (default: 5m)
     #[arg(long, hide_short_help = true, help_heading = KIND, value_parser = span, value_name = "TIME")]
     pub ready_within: Option<HumanDuration>,
+}
+
+impl KindArgs {
+    /// The versions of `--kubernetes`, each once.
+    ///
+    /// # Errors
+    /// One is no version that Gauntlet runs.
+    pub fn versions(&self) -> Result<Vec<Kubernetes>, Error> {
+        let mut versions = Vec::new();
+        for text in &self.kubernetes {
+            let version = text.parse().map_err(|why| Error::input(format!("--kubernetes: {why}")))?;
+            versions.extend((!versions.contains(&version)).then_some(version));
+        }
+        Ok(versions)
+    }
 }
 
 fn span(text: &str) -> Result<HumanDuration, String> {
@@ -76,6 +96,9 @@ pub enum ClusterCommand {
         /// Number of worker nodes
         #[arg(long, default_value_t = 3, value_parser = |text: &str| super::whole::<u8>(text, 1, 50), value_name = "N")]
         nodes: u8,
+        /// Kubernetes version, e.g. 1.32
+        #[arg(long, default_value_t, value_name = "VERSION")]
+        kubernetes: Kubernetes,
         /// Port of the API server on 127.0.0.1 (default: any free port)
         #[arg(long, default_value_t = 0, hide_default_value = true, value_parser = |text: &str| super::whole::<u16>(text, 0, u64::from(u16::MAX)), value_name = "PORT")]
         port: u16,

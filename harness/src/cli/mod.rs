@@ -218,7 +218,15 @@ pub struct LintArgs {
     #[arg(long, value_name = "FILE")]
     pub sarif: Option<PathBuf>,
 
-    /// Do not install a missing kubectl or helm; print the command that would
+    /// Version of the API server that says whether it accepts the objects, e.g. 1.32
+    #[arg(long, default_value_t, value_name = "VERSION")]
+    pub kubernetes: gauntlet_cluster::Kubernetes,
+
+    /// Check only Gauntlet's own rules, which needs no API server
+    #[arg(long, conflicts_with = "kubernetes")]
+    pub rules_only: bool,
+
+    /// Do not fetch a missing kubectl, helm or API server; say what to download
     #[arg(long)]
     pub no_install: bool,
 }

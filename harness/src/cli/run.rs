@@ -14,8 +14,10 @@ pub struct RunArgs {
     /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract: its folder or the name of a bundled one
     ///
     /// `-` reads manifests from standard input. The folder of a system has a system.yaml.
+    ///
+    /// Several without a contract are deployed in their order, each when those before are up: an operator, then what needs it.
     #[arg(value_name = "DEPLOYMENT", conflicts_with = "system")]
-    pub deployment: Option<String>,
+    pub deployments: Vec<String>,
 
     /// Values file for a Helm chart (can be repeated)
     ///
@@ -106,6 +108,10 @@ pub struct RunArgs {
     /// and change no verdict
     #[arg(long, value_name = "DIGESTS", hide_short_help = true, help_heading = SYSTEM)]
     pub expect_digest: Option<Expected>,
+
+    /// Placement of an earlier run's pods, as its rerun command contains it. Differences are reported and change no verdict
+    #[arg(long, value_name = "NODES", hide_short_help = true, help_heading = CLUSTER)]
+    pub expect_placement: Option<String>,
 
     /// Run IMAGE wherever the manifests have the image NAME, with any tag (can be repeated)
     #[arg(long, value_parser = replacement, value_name = "NAME=IMAGE", hide_short_help = true, help_heading = IMAGES)]

@@ -22,7 +22,7 @@ use gauntlet_core::event::Record;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, ExitCode};
 use gauntlet_engine::{Scenario, plan};
-use gauntlet_provider_embedded::{clusters_at_once, refusals};
+use gauntlet_provider_embedded::clusters_at_once;
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, exit_code, junit, matrix};
 use gauntlet_systems::{self as systems, Found};
@@ -102,7 +102,7 @@ fn stops_control_plane(name: &str) -> bool {
 fn effort(scenario: &dyn Scenario, deployment: Option<Deployment<'_>>) -> Option<Effort> {
     let before =
         deployment.and_then(|it| overlay_of_release_before(scenario, it).map(|before| (before, it.overlay_name)));
-    let needs_no_cluster = || deployment.is_some_and(|it| scenario.check_manifests(it, &[], refusals).is_some());
+    let needs_no_cluster = || deployment.is_some_and(|it| scenario.check_manifests(it, &[], &Ok(vec![])).is_some());
     match before {
         Some((before, overlay)) if before == overlay => None,
         Some(_) => Some(Effort::Faults),

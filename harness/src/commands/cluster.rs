@@ -11,7 +11,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::folder::RunRecord;
 use gauntlet_engine::retained;
-use gauntlet_provider_embedded::{Embedded, Wanted};
+use gauntlet_provider_embedded::{ControlPlane, Embedded, Wanted};
 use gauntlet_systems as systems;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,8 +21,9 @@ use std::path::Path;
 pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
     let provider = Embedded::default();
     match command {
-        ClusterCommand::Up { name, nodes, port, system, images, allow_host_access, ideal, no_install } => {
+        ClusterCommand::Up { name, nodes, kubernetes, port, system, images, allow_host_access, ideal, no_install } => {
             let provider = Embedded {
+                control_plane: ControlPlane { version: kubernetes, no_install },
                 host_access: allow_host_access,
                 allowed_hosts: images.allow_host.clone(),
                 ideal,

@@ -7,7 +7,7 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::host::programs::{Program, Tool};
 use gauntlet_cluster::{Provider, render};
 use gauntlet_core::{Error, ExitCode};
-use gauntlet_provider_embedded::Embedded;
+use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use gauntlet_systems as systems;
 use std::path::PathBuf;
 
@@ -21,11 +21,23 @@ pub async fn doctor(arguments: &SystemArgs) -> Result<ExitCode, Error> {
     let missing = missing(&found);
     let mut lacking = !missing.is_empty();
     for release in host::programs::outdated(&needed).await {
-        say(format!("note     {:14} older than {}, which `gauntlet run` installs", release.program, release.version));
+        say(format!(
+            "note     {:14} older than {}, which `gauntlet run` installs",
+            release.programs.join(", "),
+            release.version
+        ));
     }
     match render::find_renderer().await {
         Ok(renderer) => say(format!("ok       {:14} {renderer}", "renderer")),
         Err(why) => say(format!("note     {:14} {why}: bundled systems come rendered, others need one", "renderer")),
+    }
+    let control_plane = ControlPlane { no_install: true, ..ControlPlane::default() };
+    match control_plane.programs(None).await {
+        Ok(found) => say(format!("ok       {:14} {}", "kubernetes", found.api_server.display())),
+        Err(_) => say(format!(
+            "note     {:14} {} or etcd is missing, which `gauntlet run` fetches",
+            "kubernetes", control_plane.version
+        )),
     }
     match Embedded::default().check().await {
         Ok(()) => say(format!("ok       {:14} this machine can run embedded clusters", "cluster")),

@@ -8,11 +8,13 @@ use crate::deployment::manifests::{self, Read, STANDARD_INPUT, relative};
 use crate::deployment::{check_expectation, ensure_renderer, namespace};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::render::{self, NotRendered};
+use gauntlet_cluster::validation::Validator;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::expectation::{ACCEPTED, Expectation};
-use gauntlet_core::lint::{self, Findings, Mistake, MistakeKind, Problem};
+use gauntlet_core::lint::{self, Findings, Mistake, MistakeKind, Problem, Refusals};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Error, ExitCode};
+use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, junit, sarif};
 use gauntlet_report::text::words::plural;
 use std::cmp::Reverse;
@@ -46,19 +48,41 @@ pub async fn lint(arguments: &LintArgs) -> Result<ExitCode, Error> {
     if manifests.is_empty() {
         return Err(Error::input(format!("{} has no Kubernetes objects", arguments.manifests)));
     }
-    let (mut found, mut unchecked) = findings(&manifests, text);
+    let server = ControlPlane { version: arguments.kubernetes, no_install: arguments.no_install };
+    let server = Some(server).filter(|_| !arguments.rules_only && is_enabled(ACCEPTED));
+    let refusals = ask(server, &manifests).await;
+    let (mut found, mut unchecked) = findings(&manifests, text, refusals.as_deref().unwrap_or_default());
     for list in [&mut found, &mut unchecked] {
         list.retain(|mistake| is_enabled(mistake.breaks));
     }
     let folder = Path::new(&arguments.manifests).canonicalize().ok().filter(|path| render::is_kustomization(path));
     if let Some(folder) = folder.filter(|_| !found.is_empty()) {
-        patches::locate(&folder, &here, given, &mut found).await;
+        // Each layer takes a server of its own, so only where one is needed.
+        let server = server.filter(|_| refusals.as_ref().is_ok_and(|refused| !refused.is_empty()));
+        patches::locate(&folder, &here, (given, server), &mut found).await;
         sort(&mut found);
     }
     report(arguments, &found, namespace::advice(found.iter().map(|mistake| &mistake.problem)).as_deref())?;
     unchecked.iter().for_each(|open| say(format!("not checked: {open}")));
-    say(summary(manifests.len(), found.len(), unchecked.len()));
-    Ok(if found.is_empty() { ExitCode::Passed } else { ExitCode::Failed })
+    if let Err(error) = &refusals {
+        say(format!("not checked: whether Kubernetes accepts the objects: {error}"));
+        error.hints.iter().for_each(|hint| say(format!("hint: {hint}")));
+        say("hint: --rules-only needs no API server");
+    }
+    let scope = if arguments.rules_only || refusals.is_err() { " (rules only)" } else { "" };
+    say(summary(manifests.len(), found.len(), unchecked.len()) + scope);
+    Ok(match (found.is_empty(), refusals) {
+        (false, _) => ExitCode::Failed,
+        (true, Ok(_)) => ExitCode::Passed,
+        (true, Err(_)) => ExitCode::Inconclusive,
+    })
+}
+
+/// What an API server refuses of these manifests; nothing without one.
+async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
+    let Some(server) = server else { return Ok(vec![]) };
+    let objects: Vec<_> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
+    server.refusals(&objects, None).await
 }
 
 /// Prints the mistakes, and writes them to the files that the arguments name.
@@ -99,7 +123,7 @@ fn outside_file(root: &Path, file: &Path, here: &Path) -> Located {
 }
 
 /// The mistakes and what could not be checked, each sorted by file and line. `text` is the input if it came from stdin.
-fn findings(manifests: &[Manifest], text: Option<String>) -> (Vec<Located>, Vec<Located>) {
+fn findings(manifests: &[Manifest], text: Option<String>, refused: &[(usize, String)]) -> (Vec<Located>, Vec<Located>) {
     let files = text.into_iter().flat_map(|text| manifests.first().map(|manifest| (manifest.file.clone(), text)));
     let mut lines = Lines { files: files.collect() };
     let mut located = |found: Vec<Mistake<'_>>| {
@@ -114,7 +138,7 @@ fn findings(manifests: &[Manifest], text: Option<String>) -> (Vec<Located>, Vec<
         sort(&mut found);
         found
     };
-    let Findings { mistakes, unchecked } = lint::check(manifests, gauntlet_provider_embedded::refusals);
+    let Findings { mistakes, unchecked } = lint::check(manifests, refused);
     (located(mistakes), located(unchecked))
 }
 

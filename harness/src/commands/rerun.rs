@@ -17,10 +17,8 @@ pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     let mut words = Words(vec!["gauntlet run".to_owned()]);
     let (cluster, kind) = (&arguments.cluster, &arguments.kind);
-    match &arguments.deployment {
-        Some(deployment) => words.0.push(quoted(deployment)),
-        None => words.option("--system", &arguments.system),
-    }
+    words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
+    words.options("--system", arguments.deployments.is_empty().then_some(&arguments.system));
     words.options("--values", arguments.values.iter().map(|file| file.display()));
     words.options("--load-restrictor", &arguments.render.load_restrictor);
     words.options("--namespace", &arguments.namespace);
@@ -34,7 +32,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--agent-image", &arguments.agent_image);
     words.options("--agent-base", &kind.agent_base);
     words.options("--kind-config", &kind.kind_config);
-    words.options("--kubernetes", &kind.kubernetes);
+    words.options("--kubernetes", kind.kubernetes.first().filter(|_| !has_several_versions(arguments)));
     words.options("--node-image", &kind.node_image);
     words.options("--ready-within", kind.ready_within);
     words.options("--mutant", &arguments.mutant);
@@ -61,6 +59,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
 /// The options for scenario selection, repetitions, retained clusters and the baseline.
 fn selection(arguments: &RunArgs) -> String {
     let mut words = Words(vec![]);
+    words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
     words.options("--parallel", arguments.parallel);
     words.options("--repeat", arguments.repeat);
     words.flag("--until-fail", arguments.until_fail);
@@ -75,6 +74,11 @@ fn selection(arguments: &RunArgs) -> String {
     words.flag("--exact", arguments.exact);
     words.options("--only", &arguments.only);
     words.joined()
+}
+
+/// Then each scenario is repeated on its own version.
+fn has_several_versions(arguments: &RunArgs) -> bool {
+    arguments.kind.versions().is_ok_and(|versions| versions.len() > 1)
 }
 
 /// The arguments of a command, each quoted for a shell.

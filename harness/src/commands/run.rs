@@ -6,6 +6,7 @@ use super::rerun::rerun_command;
 use crate::cli::{DiagnosticsFor, KeepClusters, RunArgs};
 use crate::console::say;
 use crate::{console, deployment, interrupt};
+use gauntlet_cluster::Kubernetes;
 use gauntlet_cluster::diagnostics::Bounds;
 use gauntlet_core::contract::accepted::day;
 use gauntlet_core::remark::Remark;
@@ -16,11 +17,13 @@ use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::setup::System;
 use gauntlet_engine::{Options, run as engine_run};
+use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{Reporter, Reporters, junit, markdown, page};
 use scenarios::registry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// Executes the run. With `--events`, an error is also written to the event stream.
@@ -39,7 +42,7 @@ pub async fn run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
 async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Error> {
     let planned = planned(&arguments)?;
     if arguments.list {
-        let system = match arguments.deployment {
+        let system = match arguments.deployments.first() {
             Some(_) => Some(deployment::chosen(&arguments, false).await?),
             None => None,
         };
@@ -60,6 +63,7 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         nodes: arguments.nodes,
         images: Some(&arguments.images),
         stand_ins: arguments.stand_ins,
+        no_install: arguments.no_install,
     };
     let provider = providers::choose(&arguments.cluster, &details)?;
     let baseline = arguments.baseline.as_ref();
@@ -102,6 +106,10 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
     let rerun = rerun_command(&arguments, has_contract.then_some(&*system.overlay));
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     console::redact_with(redactor.clone());
+    // An existing cluster says its version, with a suffix of its vendor.
+    let of_cluster = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
+    let version = arguments.kind.versions()?.first().copied().or(of_cluster).unwrap_or_default();
+    let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         run: id,
         rerun,
@@ -111,7 +119,8 @@ async fn checked_run(arguments: RunArgs, verbose: bool) -> Result<ExitCode, Erro
         system,
         parallel,
         provider,
-        refusals: gauntlet_provider_embedded::refusals,
+        validator,
+        expected_placement: arguments.expect_placement.clone(),
         scenarios: planned,
         seed,
         workers: arguments.nodes,
@@ -193,7 +202,7 @@ pub fn planned(arguments: &RunArgs) -> Result<Vec<Planned>, Error> {
     let selection = Selection { filters: arguments.only.clone(), exact: arguments.exact, skip: arguments.skip.clone() };
     let repetitions = arguments.repeat.unwrap_or(if arguments.until_fail { MAX_REPETITIONS } else { 1 });
     let all = registry::all().into_iter().filter(|scenario| !arguments.smoke || scenario.is_smoke_test());
-    plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)
+    Ok(plan::on_each(plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?, &arguments.kind.versions()?))
 }
 
 /// Versions of the programs that affect the run, apart from the system itself.

@@ -117,7 +117,7 @@ pub async fn read(
 }
 
 /// Keeps only the last of duplicate objects, as `kubectl apply -f` does.
-fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
+pub fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
     let id = |it: &Manifest| [it.group(), it.kind(), it.namespace(), it.name()].map(str::to_owned);
     let last: BTreeMap<[String; 4], usize> = manifests.iter().enumerate().map(|(n, it)| (id(it), n)).collect();
     let is_kept = |n: usize, it: &Manifest| it.name().is_empty() || last.get(&id(it)) == Some(&n);

@@ -22,6 +22,7 @@ use gauntlet_core::manifests::apart;
 use gauntlet_core::proposal::{DefaultContract, Source, default_contract};
 use gauntlet_core::remark::Remark;
 use gauntlet_core::{Contract, Error, expectation, lint, suggest};
+use gauntlet_engine::phases::Inputs;
 use gauntlet_engine::setup::System;
 use gauntlet_systems as systems;
 use manifests::{Read, STANDARD_INPUT};
@@ -68,7 +69,7 @@ async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images
     let previous = match (is_overlay, Path::new(from).exists()) {
         (true, _) => system.at_overlay(from),
         (false, true) if has_contract => previous::by_contract(from, system, arguments.no_install).await?,
-        (false, true) => without_contract(from, arguments, pulls_images).await?,
+        (false, true) => without_contract(&[from.to_owned()], arguments, pulls_images).await?,
         (false, false) => {
             let overlays = system.contract.overlays.keys().map(String::as_str);
             let error = Error::input(format!("--from: `{from}` is not a folder, a file or an overlay"));
@@ -80,8 +81,13 @@ async fn previous(from: &str, system: &System, arguments: &RunArgs, pulls_images
 }
 
 async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
-    let named = arguments.deployment.as_ref().unwrap_or(&arguments.system);
-    if arguments.deployment.is_none() || systems::is_known(named) {
+    let known = arguments.deployments.iter().find(|named| systems::is_known(named));
+    let named = known.or(arguments.deployments.first()).unwrap_or(&arguments.system);
+    if arguments.deployments.is_empty() || known.is_some() {
+        if arguments.deployments.len() > 1 {
+            return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))
+                .hint("add the other manifests to its overlay"));
+        }
         if !arguments.values.is_empty() {
             return Err(Error::input(format!("--values is for Helm charts, and {named} is a system with a contract")));
         }
@@ -92,7 +98,7 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
         }
         return with_contract(named, arguments).await;
     }
-    if named != STANDARD_INPUT && !Path::new(named).exists() {
+    if let Some(named) = arguments.deployments.iter().find(|it| *it != STANDARD_INPUT && !Path::new(it).exists()) {
         return Err(unknown(named));
     }
     for (option, is_given) in [("--overlay", arguments.overlay.is_some()), ("--mutant", arguments.mutant.is_some())] {
@@ -101,7 +107,7 @@ async fn named(arguments: &RunArgs, pulls_images: bool) -> Result<System, Error>
                 .hint("name the folder of the overlay itself"));
         }
     }
-    without_contract(named, arguments, pulls_images).await
+    without_contract(&arguments.deployments, arguments, pulls_images).await
 }
 
 /// Failures that the command accepts, given as `PROMISE=REASON`.
@@ -215,18 +221,38 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
     }
 }
 
-async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
+/// Reads one input. Among several, only charts get the files of `--values`.
+async fn read(path: &str, arguments: &RunArgs) -> Result<Read, Error> {
     let namespace = arguments.namespace.as_deref();
     let read = if path == STANDARD_INPUT {
         manifests::read_standard_input(namespace)?.0
     } else {
         ensure_renderer(Path::new(path), arguments.no_install).await?;
         let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
-        manifests::read(Path::new(path), &here, &arguments.values, namespace, arguments.render.restrictor()).await?
+        let is_for_another =
+            !is_chart(Path::new(path)) && arguments.deployments.iter().any(|it| is_chart(Path::new(it)));
+        let values = if is_for_another { &[][..] } else { &arguments.values };
+        manifests::read(Path::new(path), &here, values, namespace, arguments.render.restrictor()).await?
     };
     if read.manifests.is_empty() {
         return Err(Error::input(format!("{path} has no Kubernetes objects")));
     }
+    Ok(read)
+}
+
+/// The deployment of these inputs. The last one names it.
+async fn without_contract(paths: &[String], arguments: &RunArgs, pulls_images: bool) -> Result<System, Error> {
+    let (path, earlier) = paths.split_last().ok_or_else(|| Error::input("no deployment is named"))?;
+    let (mut inputs, mut all) = (Inputs::new(), Vec::new());
+    for path in earlier {
+        all.push(read(path, arguments).await?.manifests);
+    }
+    let mut read = read(path, arguments).await?;
+    all.push(std::mem::take(&mut read.manifests));
+    for (index, manifest) in all.iter().enumerate().flat_map(|(index, all)| all.iter().map(move |it| (index, it))) {
+        inputs.entry((manifest.kind().to_owned(), manifest.name().to_owned())).or_insert(index);
+    }
+    read.manifests = if earlier.is_empty() { all.concat() } else { manifests::last_of_each(all.concat()) };
     let name = read.system_name();
     let Read { manifests, by, overlay, restrictor, .. } = read;
     let source = Source { name: &name, overlay: &overlay, path, definitions: "", restrictor };
@@ -241,7 +267,7 @@ async fn without_contract(path: &str, arguments: &RunArgs, pulls_images: bool) -
         remarks.push(Remark::NodesNeeded { nodes });
     }
     let mut system = System::of_rendered(contract, overlay, Rendered { objects, by }, remarks);
-    system.left_out = left_out;
+    (system.left_out, system.inputs) = (left_out, Arc::new(inputs));
     system.given = Some(manifests.into_iter().map(|manifest| manifest.object).collect());
     Ok(system)
 }

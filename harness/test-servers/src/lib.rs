@@ -72,7 +72,8 @@ impl Process {
         let log = folder.join(format!("{name}.log"));
         let output = File::options().create(true).append(true).open(&log).unwrap();
         let child = Command::new("setpriv")
-            .args(["--pdeathsig", "KILL", program])
+            .args(["--pdeathsig", "KILL"])
+            .arg(programs::find(program).unwrap_or_else(|| program.into()))
             .args(args)
             .envs(env.iter().cloned())
             .stdin(Stdio::null())

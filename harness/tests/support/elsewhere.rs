@@ -53,7 +53,8 @@ impl Elsewhere {
         let (reader, mut writer) = std::io::pipe().expect("a pipe");
         writer.write_all(input.as_bytes()).expect("a pipe has room for a few lines");
         drop(writer);
-        let mut command = Command::new("kubectl");
+        let mut command =
+            Command::new(gauntlet_cluster::host::programs::find("kubectl").expect("kubectl is installed"));
         command.arg("--kubeconfig").arg(&self.kubeconfig).args(arguments).stdin(reader);
         let ended = ended(command.output().expect("kubectl starts"));
         assert_eq!(ended.code, 0, "kubectl {}: {}", arguments.join(" "), ended.stderr);

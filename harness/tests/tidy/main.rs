@@ -38,8 +38,9 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("harness/core", &["embedded-traffic"]),
         ("harness/report", &["gauntlet-core"]),
         ("harness/systems", &["gauntlet-core"]),
-        ("harness/cluster", &["gauntlet-core", "embedded-traffic"]),
-        ("harness/provider-embedded", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
+        ("harness/programs", &["gauntlet-core"]),
+        ("harness/cluster", &["gauntlet-core", "gauntlet-programs", "embedded-traffic"]),
+        ("harness/provider-embedded", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded", "gauntlet-programs"]),
         ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
         ("harness/engine", &["gauntlet-core", "gauntlet-cluster", "gauntlet-chaos"]),
         ("harness/agent", &["gauntlet-core", "embedded-traffic"]),
@@ -93,7 +94,10 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
         parts.chain([embedded.clone()]).map(|folder| folder.join("Cargo.toml")).filter(|path| path.is_file());
     for path in manifests {
         let text = std::fs::read_to_string(&path).unwrap();
-        for dependency in own_dependencies(&text) {
+        // Its tests need the programs of Kubernetes.
+        let (building, testing) = text.split_once("[dev-dependencies]").unwrap_or((&text, ""));
+        let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-programs");
+        for dependency in own_dependencies(building).into_iter().chain(of_tests) {
             let is_embedded = dependency.starts_with("embedded-") || dependency == "gauntlet-embedded";
             assert!(is_embedded, "{} must not depend on {dependency}", path.display());
         }
@@ -152,7 +156,7 @@ fn harness_and_scenarios_name_no_system() {
 fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
     let crates = ["harness", "harness/chaos", "harness/cluster", "harness/core", "harness/engine", "harness/report"];
-    let folders = crates.into_iter().chain(["harness/provider-embedded", "scenarios"]);
+    let folders = crates.into_iter().chain(["harness/programs", "harness/provider-embedded", "scenarios"]);
     for file in folders.flat_map(|folder| rust_files(&root().join(folder).join("src"))) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));

@@ -33,7 +33,7 @@ impl Scenario for Conformance {
         true
     }
 
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: Refusals) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Refusals) -> Option<Vec<CheckResult>> {
         Some(conformance::check(self.info().name, deployment, objects))
     }
 

@@ -3,7 +3,7 @@
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::contract::prerequisites::Claim;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::expectation::{self, Expectation, REFERS};
+use gauntlet_core::expectation::{self, ACCEPTED, Expectation, REFERS};
 use gauntlet_core::inapplicable::Inapplicable;
 use gauntlet_core::lint::{Findings, Mistake, MistakeKind, Refusals};
 use gauntlet_core::manifests::Manifest;
@@ -38,15 +38,19 @@ impl Scenario for Manifests {
         true
     }
 
+    fn asks_api_server(&self) -> bool {
+        true
+    }
+
     fn check_manifests(
         &self,
         deployment: Deployment<'_>,
         objects: &[Value],
-        refusals: Refusals,
+        refusals: &Refusals,
     ) -> Option<Vec<CheckResult>> {
         let mut manifests = Manifest::rendered(objects);
         manifests.extend(deployment.claims().map(claim));
-        let Findings { mistakes, unchecked } = lint::check(&manifests, refusals);
+        let Findings { mistakes, unchecked } = lint::check(&manifests, refusals.as_deref().unwrap_or_default());
         let results = |expected: Expectation| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, names::MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
@@ -55,7 +59,14 @@ impl Scenario for Manifests {
                 None => (expected == REFERS).then(|| check.held(Finding::AsExpected)),
                 Some(finding) => Some(check.broken(finding)),
             };
-            judged.into_iter().chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
+            let unasked = refusals.as_ref().err().filter(|_| expected == ACCEPTED).map(|error| {
+                let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
+                check.unknown(Finding::message(format!("no API server could be asked: {error}{hints}")))
+            });
+            judged
+                .into_iter()
+                .chain(unasked)
+                .chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
         };
         Some(expectation::ALL.iter().copied().flat_map(results).collect())
     }

@@ -82,7 +82,7 @@ impl Scenario for Ready {
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
-    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: Refusals) -> Option<Vec<CheckResult>> {
+    fn check_manifests(&self, deployment: Deployment<'_>, objects: &[Value], _: &Refusals) -> Option<Vec<CheckResult>> {
         Some(conformance::too_few_replicas(self.info().name, deployment, objects)).filter(|broken| !broken.is_empty())
     }
 
@@ -91,6 +91,7 @@ impl Scenario for Ready {
         ctx.phase(Phase::Observe);
         // First, since the clients' pods may fill a quota.
         limits::check(ctx).await?;
+        record_unserved_resources(ctx);
         if ctx.workloads.is_empty() {
             let has_cron_jobs = ctx.deployed_objects().iter().any(|object| object["kind"] == "CronJob");
             if !has_cron_jobs {
@@ -167,6 +168,20 @@ fn confirm_start(ctx: &ScenarioContext) {
     ctx.record(held(names::MANIFESTS_ACCEPTED, expectation::ACCEPTED.id));
     if ctx.workloads.iter().any(Workload::is_serving) {
         ctx.record(held(names::WORKLOAD_STARTS, expectation::STARTS.id));
+    }
+}
+
+/// Names the custom resources for which nothing was created. Unless an operator has at least written a status, a part of
+/// the deployment has not run.
+fn record_unserved_resources(ctx: &ScenarioContext) {
+    for (resource, has_status) in ctx.unserved_resources() {
+        let check = ctx
+            .check(names::WORKLOAD_STARTS, expectation::STARTS.id)
+            .when(Situation::NoFault)
+            .about(Subject::object(resource));
+        let why =
+            Finding::not_observed(NotObserved::NothingCreated { resource: resource.clone(), has_status: *has_status });
+        ctx.record(if *has_status { check.not_judged(why) } else { check.unknown(why) });
     }
 }
 
@@ -645,7 +660,7 @@ mod tests {
             let template = json!({"metadata": {"labels": {"app": "gateway"}}, "spec": {"containers": [{}]}});
             let gateway = json!({"kind": "Deployment", "metadata": {"name": "cordum-api-gateway", "namespace": "cordum"},
                 "spec": {"replicas": replicas, "template": template}});
-            let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway], |_| vec![]);
+            let results = Ready.check_manifests(contract.deployment(None).unwrap(), &[gateway], &Ok(vec![]));
             results.map(|results| (results[0].outcome, results[0].check.promise.to_string()))
         };
         assert_eq!(broken(1), Some((Outcome::Broken, "replicas".to_owned())));

@@ -1,5 +1,5 @@
-//! `ingress.routes`: every route of every Ingress is requested through an nginx in place of the cluster's controller. A
-//! pod must answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
+//! `ingress.routes`: every route of every Ingress is requested through the deployment's own controller, or else through an
+//! nginx in place of the cluster's. A pod must answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
 //! configured.
 
 use super::nginx::configuration;
@@ -7,6 +7,7 @@ use super::proxy::{Proxy, Response};
 use super::table::{Owner, Route, routes, subject};
 use super::termination::Termination;
 use super::{affinity, credentials, settings, traefik};
+use crate::workload::ask_once;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::Deployment;
 use gauntlet_core::duration::HumanDuration;
@@ -15,6 +16,7 @@ use gauntlet_core::finding::NotObserved;
 use gauntlet_core::inapplicable::{Component, Inapplicable};
 use gauntlet_core::ingress::NoSilence;
 use gauntlet_core::lint::MistakeKind;
+use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Check, Error, Finding, Info, Situation, Subject, expectation, names};
@@ -81,6 +83,7 @@ impl Scenario for IngressRoutes {
             let urls: Vec<String> = outward.iter().map(Route::url).collect();
             ctx.remark(Remark::RoutesLeadOutside { urls });
         }
+        let is_judged = through_own_controller(ctx, &mut routes).await? || is_judged;
         if routes.is_empty() {
             if !is_judged {
                 ctx.inapplicable(Inapplicable::NotDeployed { component: Component::IngressToService });
@@ -138,6 +141,23 @@ impl Scenario for IngressRoutes {
         }
         proxy.remove().await
     }
+}
+
+/// Requests the routes that a controller of the deployment serves, and takes them out of `routes`. Returns whether there
+/// were any. Routes that lead nowhere stay, and are reported like others.
+async fn through_own_controller(ctx: &ScenarioContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
+    let own: Vec<Endpoint> = ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
+    if own.is_empty() {
+        return Ok(false);
+    }
+    let asks = |endpoint: &Endpoint, route: &Route| {
+        endpoint.namespace == route.namespace
+            && endpoint.entrance.as_ref().is_some_and(|it| it.ingress == route.ingress)
+    };
+    routes.retain(|route| route.backend.is_err() || !own.iter().any(|endpoint| asks(endpoint, route)));
+    ctx.without_fault();
+    ctx.phase(Phase::Observe);
+    ask_once(&ctx.asking(own)).await.map(|()| true)
 }
 
 /// Breaks the promises about Ingresses that have no route.

@@ -40,10 +40,12 @@ impl Scenario for PodKill {
     async fn run(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let snapshot = ctx.view().snapshot();
         let victim = |workload: &Workload| {
-            let mut pods: Vec<PodId> =
-                workload.pods(&snapshot).filter(|pod| is_ready(pod)).map(|pod| PodId::of(pod)).collect();
-            pods.sort();
-            ctx.seed.choose(&workload.name, &pods).cloned()
+            // Names of replicas are random, so the seed chooses by ordinal or else by node.
+            let mut pods: Vec<_> = workload.pods(&snapshot).filter(|pod| is_ready(pod)).collect();
+            pods.sort_by_key(|pod| {
+                (pod.spec.as_ref().map(|spec| (&spec.hostname, &spec.node_name)), &pod.metadata.name)
+            });
+            ctx.seed.choose(&workload.name, &pods).map(|pod| PodId::of(pod))
         };
         let pods: Vec<PodId> = ctx.workloads.iter().filter(|it| it.is_serving()).filter_map(victim).collect();
         if pods.is_empty() {

@@ -56,7 +56,9 @@ impl Scenario for ReleaseRollback {
         let snapshot = ctx.view().snapshot();
         let is_of_system = |deployment: &v1::Deployment| {
             let (namespace, name) = (deployment.namespace().unwrap_or_default(), deployment.name_any());
-            ctx.workloads.contains(&Workload::new("Deployment", namespace, name))
+            // An operator would undo the release by itself.
+            deployment.owner_references().is_empty()
+                && ctx.workloads.contains(&Workload::new("Deployment", namespace, name))
         };
         let deployments = snapshot.deployments.iter().filter(|deployment| is_of_system(deployment));
         let (released, others): (Vec<_>, Vec<_>) = deployments.partition(|deployment| keeps_old_pods(deployment));

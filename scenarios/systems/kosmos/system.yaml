@@ -174,7 +174,7 @@ images:
     nearest: redis-for-dragonfly
   - name: minio/minio
     runs: {listener: [9000]}
-    nearest: seaweedfs-for-minio
+    program: minio
   - name: grafana/grafana
     runs: {listener: [3000]}
   - name: grafana/loki

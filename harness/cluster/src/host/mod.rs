@@ -1,15 +1,13 @@
-//! Finds and installs the programs that this machine needs.
+//! Makes sure that this machine has the programs that a system and its scenarios need. `gauntlet-programs` fetches them.
 
-pub mod apt;
 pub mod programs;
-pub mod pypi;
-mod release;
 
 use crate::notice::notice;
 use crate::render;
 use gauntlet_core::{Contract, Error};
+pub use gauntlet_programs::source::apt;
+use gauntlet_programs::{Finder, Release, releases};
 use programs::{Program, Tool};
-use pypi::Release;
 use serde_json::Value;
 
 /// Ensures that the programs needed by a system and its objects, and the `tools` of its scenarios, are installed,
@@ -28,12 +26,15 @@ pub async fn ensure(
     if programs::use_busybox(objects, real) {
         ensure_busybox(no_install).await;
     }
-    ensure_own(&programs::own(contract), "a stand-in takes its place", no_install).await;
-    if Tool::IngressProxy.is_used(tools, objects) && objects.iter().any(|object| object["kind"] == "IngressRoute") {
-        ensure_own(&[pypi::TRAEFIK], "no IngressRoute can be judged", no_install).await;
+    for release in programs::own(contract) {
+        try_to_fetch(&release, "a stand-in takes its place", no_install).await;
+    }
+    let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
+    if (has_route && Tool::IngressProxy.is_used(tools, objects)) || programs::use_traefik(objects, real) {
+        try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await;
     }
     if Tool::Kubectl.is_used(tools, objects) && !contract.procedures.is_empty() {
-        ensure_kubectl(no_install).await;
+        try_to_fetch(&releases::kubectl(), "commands of the document cannot be run", no_install).await;
     }
     Ok(())
 }
@@ -46,38 +47,22 @@ pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
     ensure_programs(&programs::of_cluster(), no_install).await
 }
 
-/// Tries to install kubectl for documented commands. If it is missing, the scenario that runs them reports that.
-async fn ensure_kubectl(no_install: bool) {
-    if programs::find("kubectl").is_some() || no_install || !nix::unistd::geteuid().is_root() {
-        return;
-    }
-    announce(&from_pypi(&pypi::KUBECTL));
-    if let Err(error) = pypi::install(&pypi::KUBECTL).await {
-        notice(format!("{error}\ncommands of the document cannot be run"));
-    }
-}
-
 /// Tries to install BusyBox, so that containers of the `busybox` image have all of its commands. Most scripts run
 /// without it.
 pub async fn ensure_busybox(no_install: bool) {
     if programs::find("busybox").is_some() || no_install || !nix::unistd::geteuid().is_root() {
         return;
     }
-    announce(&from_debian(BUSYBOX));
+    announce(BUSYBOX);
     if let Err(error) = apt::install(&[BUSYBOX]).await {
         notice(format!("{error}\ncontainers of the image busybox have only the commands of this machine"));
     }
 }
 
-/// Tries to install optional programs. `otherwise` describes the consequence of a failure, which reports also mention.
-async fn ensure_own(releases: &[Release], otherwise: &str, no_install: bool) {
-    let may_install = !no_install && nix::unistd::geteuid().is_root();
-    for release in releases.iter().filter(|release| may_install && programs::find(release.program).is_none()) {
-        let program = release.program;
-        announce(&from_pypi(release));
-        if let Err(error) = pypi::install(release).await {
-            notice(format!("{error}\nwithout {program} {otherwise}"));
-        }
+/// Tries to fetch an optional program. `otherwise` describes the consequence of a failure, which reports also mention.
+async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) {
+    if let (Err(error), false) = (Finder::default().ensure(release, no_install).await, no_install) {
+        notice(format!("{error}\nwithout it {otherwise}"));
     }
 }
 
@@ -89,29 +74,20 @@ const BUSYBOX: &str = "busybox-static";
 /// # Errors
 /// None is installed, and none may or can be installed.
 pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
-    let Err(why) = render::find_renderer().await else { return Ok(()) };
-    install_renderer(&pypi::KUBECTL, "kustomizations", &why, no_install).await
+    if render::find_renderer().await.is_ok() {
+        return Ok(());
+    }
+    let found = Finder::default().ensure(&releases::kubectl(), no_install).await;
+    found.map(drop).map_err(|error| error.doing("cannot render kustomizations"))
 }
 
-/// Ensures that Helm is installed. Debian does not package it.
+/// Ensures that Helm is installed.
 ///
 /// # Errors
 /// As [`ensure_renderer`].
 pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
-    let Err(why) = render::find_helm().await else { return Ok(()) };
-    install_renderer(&pypi::HELM, "charts", &why, no_install).await
-}
-
-async fn install_renderer(release: &Release, what: &str, why: &str, no_install: bool) -> Result<(), Error> {
-    let Release { program, project, .. } = release;
-    if no_install || !nix::unistd::geteuid().is_root() {
-        let reason = if no_install { "--no-install forbids it" } else { "only root can" };
-        return Err(Error::input(format!("cannot render {what}: {why}"))
-            .hint(format!("install {program}; {reason}: pipx install {project}")));
-    }
-    notice(why);
-    announce(&from_pypi(release));
-    pypi::install(release).await
+    let found = Finder::default().ensure(&releases::helm(), no_install).await;
+    found.map(drop).map_err(|error| error.doing("cannot render charts"))
 }
 
 /// Like [`ensure`], for a given list of programs.
@@ -119,10 +95,8 @@ async fn install_renderer(release: &Release, what: &str, why: &str, no_install: 
 /// # Errors
 /// As [`ensure`].
 pub async fn ensure_programs(needed: &[Program], no_install: bool) -> Result<(), Error> {
-    if !no_install && nix::unistd::geteuid().is_root() {
-        for release in programs::outdated(needed).await {
-            renew(&release).await;
-        }
+    for release in needed.iter().filter_map(Program::newer) {
+        try_to_fetch(&release, "the distribution's release takes its place", no_install).await;
     }
     let missing = programs::missing(needed);
     if missing.is_empty() {
@@ -133,32 +107,14 @@ pub async fn ensure_programs(needed: &[Program], no_install: bool) -> Result<(),
     }
     let packages = programs::packages(&missing);
     for package in &packages {
-        announce(&from_debian(package));
+        announce(package);
     }
     apt::install(&packages).await.map_err(|error| error.hint(install_command(&missing)))
 }
 
-/// Tries to install a newer release. Without a network the distribution's release is used; the report names the version
-/// that ran.
-async fn renew(release: &Release) {
-    let program = release.program;
-    announce(&from_pypi(release));
-    if let Err(error) = pypi::install(release).await {
-        notice(format!("{error}\nthe distribution's release of {program} takes its place"));
-    }
-}
-
 /// Reports an installation. Each package has a line of its own, so that no line of a CI log is too long.
 fn announce(package: &str) {
-    notice(format!("installing {package}; --no-install turns this off"));
-}
-
-fn from_debian(package: &str) -> String {
-    format!("the missing package {package} with apt")
-}
-
-fn from_pypi(Release { program, version, project, .. }: &Release) -> String {
-    format!("the missing {program} {version} from PyPI ({project})")
+    notice(format!("installing the missing package {package} with apt; --no-install turns this off"));
 }
 
 fn lack(missing: &[Program]) -> String {

@@ -1,29 +1,30 @@
 //! Which programs a system needs on this machine, and which package has each.
 
-use super::pypi::{self, Release};
-use super::release;
 use crate::images;
 use gauntlet_core::Contract;
 use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
 use gauntlet_core::proposal::short_name;
+use gauntlet_programs::{Finder, Release, releases};
+pub use gauntlet_programs::{find, search_path};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::ffi::OsStr;
-use std::path::PathBuf;
 
 /// A program and the Debian package that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Program {
     pub name: &'static str,
     pub package: &'static str,
-    /// The release that is wanted, where the package's is too old.
-    pub newer: Option<Release>,
 }
 
 impl Program {
     pub const fn new(name: &'static str, package: &'static str) -> Self {
-        Self { name, package, newer: None }
+        Self { name, package }
+    }
+
+    /// The release that is wanted, where the package's is too old.
+    pub fn newer(&self) -> Option<Release> {
+        releases::tools().into_iter().find(|release| release.programs.contains(&self.name))
     }
 }
 
@@ -38,8 +39,7 @@ pub const REDIS: [Program; 2] =
     [Program::new("redis-server", "redis-server"), Program::new("redis-cli", "redis-tools")];
 
 /// Programs for a NATS store.
-pub const NATS: [Program; 1] =
-    [Program { newer: Some(pypi::NATS_SERVER), ..Program::new("nats-server", "nats-server") }];
+pub const NATS: [Program; 1] = [Program::new("nats-server", "nats-server")];
 
 /// Programs for a PostgreSQL server. The server binary itself is in a per-version folder.
 pub const POSTGRES: [Program; 1] = [Program::new("pg_ctlcluster", "postgresql")];
@@ -143,6 +143,11 @@ pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
     packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
+/// Whether the packaged Traefik runs for an image of the deployment.
+pub fn use_traefik(objects: &[Value], real: &[String]) -> bool {
+    packaged(objects, real).any(|image| short_name(image) == "ghcr.io/traefik/traefik")
+}
+
 /// The packaged programs for an image, the main one first. One that only shares the last part of an official name has none.
 fn of_image(image: &str) -> Vec<Program> {
     match short_name(image) {
@@ -163,44 +168,36 @@ pub async fn packaged_version(image: &str) -> Option<String> {
         // The server is not on the path, and its package has the same version.
         "postgres" => "psql",
         "busybox" | "alpine" => "busybox",
-        "envoyproxy/envoy" => pypi::ENVOY.program,
+        "envoyproxy/envoy" => "envoy",
+        "minio/minio" => "minio",
         "prom/prometheus" => MONITORING[0].name,
         _ => of_image(image).first()?.name,
     };
-    release::version(&version(program).await?).map(str::to_owned)
+    gauntlet_programs::version::first(&version(program).await?).map(str::to_owned)
 }
 
-/// Optional programs that replace stand-ins if installed: the images' own programs and the nearest programs.
+/// Optional programs that replace stand-ins if installed: the images' own programs.
 pub fn own(contract: &Contract) -> Vec<Release> {
-    let of_image = |image: &Image| own_release(image).into_iter().chain(image.nearest.and_then(nearest_release));
-    let mut releases: Vec<Release> = contract.images.iter().flat_map(of_image).collect();
-    releases.dedup();
+    let mut releases: Vec<Release> = contract.images.iter().filter_map(own_release).collect();
+    releases.dedup_by_key(|release| release.name);
     releases
 }
 
 fn own_release(image: &Image) -> Option<Release> {
     image.program.map(|program| match program {
-        OwnProgram::Envoy => pypi::ENVOY,
+        OwnProgram::Envoy => releases::envoy(),
+        OwnProgram::Minio => releases::minio(),
     })
-}
-
-/// The PyPI release of a nearest program that no distribution packages.
-fn nearest_release(nearest: NearestProgram) -> Option<Release> {
-    match nearest {
-        NearestProgram::RedisForDragonfly => None,
-        NearestProgram::SeaweedfsForMinio => Some(pypi::SEAWEEDFS),
-    }
 }
 
 /// Adapts the contract to an embedded cluster on this machine: installed programs replace their stand-ins.
 #[must_use]
 pub fn with_own(mut contract: Contract) -> Contract {
     for image in &mut contract.images {
-        if own_release(image).is_some_and(|release| find(release.program).is_some()) {
+        if own_release(image).is_some_and(|release| release.programs.iter().all(|it| find(it).is_some())) {
             image.runs = ImageSource::Program;
         }
-        let program = |nearest| nearest_release(nearest).map_or(REDIS[0].name, |release| release.program);
-        if let Some(nearest) = image.nearest.filter(|nearest| find(program(*nearest)).is_some()) {
+        if let Some(nearest) = image.nearest.filter(|_| find(REDIS[0].name).is_some()) {
             image.runs = ImageSource::Nearest(nearest);
         }
     }
@@ -224,9 +221,8 @@ pub fn missing(needed: &[Program]) -> Vec<Program> {
 /// The wanted releases whose program is missing or older.
 pub async fn outdated(needed: &[Program]) -> Vec<Release> {
     let mut outdated = Vec::new();
-    for release in needed.iter().filter_map(|program| program.newer) {
-        let reported = version(release.program).await.unwrap_or_default();
-        if !release.is_met_by(&reported) {
+    for release in needed.iter().filter_map(Program::newer) {
+        if Finder::default().locate(&release).await.is_none() {
             outdated.push(release);
         }
     }
@@ -241,34 +237,15 @@ pub fn packages(programs: &[Program]) -> Vec<&'static str> {
     packages
 }
 
-/// Folders that are searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
-const SYSTEM_FOLDERS: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
-
-/// The path of a program.
-pub fn find(name: &str) -> Option<PathBuf> {
-    search_path().into_iter().map(|folder| folder.join(name)).find(|program| program.is_file())
-}
-
-/// The folders searched for programs, in order. An embedded cluster uses the same ones.
-pub fn search_path() -> Vec<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    folders(&path).collect()
-}
-
-/// The search folders for this `PATH`.
-fn folders(path: &OsStr) -> impl Iterator<Item = PathBuf> {
-    std::env::split_paths(path).chain(SYSTEM_FOLDERS.map(PathBuf::from))
-}
-
 /// The reported versions of the programs that affect the result.
 pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     let mut versions = BTreeMap::new();
-    for program in own(contract).iter().map(|release| release.program) {
+    for program in own(contract).iter().map(|release| release.programs).collect::<Vec<_>>().concat() {
         versions.extend(version(program).await.map(|reported| (program.to_owned(), reported)));
     }
     for program in needed(contract, &[], &Tool::ALL, &[]) {
         if let Some(reported) = version(program.name).await {
-            let old = program.newer.filter(|release| !release.is_met_by(&reported));
+            let old = program.newer().filter(|release| !release.is_met_by(&reported));
             let wanted =
                 old.map_or(String::new(), |release| format!(", older than {}, which was wanted", release.version));
             versions.insert(program.name.to_owned(), reported + &wanted);
@@ -277,33 +254,15 @@ pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     versions
 }
 
-/// Programs that take a `version` subcommand instead of `--version`.
-const VERSION_SUBCOMMAND: [&str; 1] = [pypi::SEAWEEDFS.program];
-
 /// The first line of a program's version output; `None` if it is not installed.
 pub async fn version(name: &str) -> Option<String> {
-    let question = match name {
-        _ if VERSION_SUBCOMMAND.contains(&name) => "version",
-        "busybox" => "--help",
-        _ => "--version",
-    };
-    let output = tokio::process::Command::new(find(name)?).arg(question).kill_on_drop(true).output().await.ok()?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    text.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_owned)
+    gauntlet_programs::version::reported(&find(name)?).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
-
-    #[test]
-    fn programs_of_administrators_are_found_with_the_path_that_cron_has() {
-        let folders: Vec<PathBuf> = folders("/usr/bin:/bin".as_ref()).collect();
-        for expected in ["/usr/bin", "/usr/sbin", "/usr/local/bin"] {
-            assert!(folders.contains(&PathBuf::from(expected)), "{expected} is not among {folders:?}");
-        }
-    }
 
     #[test]
     fn a_system_needs_the_programs_of_its_stores_once() {
@@ -329,8 +288,8 @@ mod tests {
     fn a_program_that_has_a_stand_in_is_wanted_and_not_needed() {
         let text = include_str!("../../../../scenarios/systems/volundr/system.yaml");
         let contract = Contract::parse("c", text).unwrap();
-        assert_eq!(own(&contract), [pypi::ENVOY]);
-        assert!(needed(&contract, &[], &Tool::ALL, &[]).iter().all(|program| program.name != pypi::ENVOY.program));
+        assert_eq!(own(&contract)[0].programs, ["envoy"]);
+        assert!(needed(&contract, &[], &Tool::ALL, &[]).iter().all(|program| program.name != "envoy"));
         let pulled = with_pulled(contract);
         let real = pulled.images.iter().filter(|image| image.stand_in().is_none());
         assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
@@ -340,14 +299,13 @@ mod tests {
     fn the_nearest_program_is_for_clusters_that_cannot_pull_the_image() {
         let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
         let mut contract = Contract::parse("c", text).unwrap();
-        contract.images[0].nearest = Some(NearestProgram::SeaweedfsForMinio);
-        assert!(own(&contract).contains(&pypi::SEAWEEDFS));
+        contract.images[0].nearest = Some(NearestProgram::RedisForDragonfly);
         let pulled = with_pulled(contract);
         assert_eq!((&pulled.images[0].runs, pulled.images[0].stand_in()), (&ImageSource::Program, None));
         assert_ne!(pulled.images[1].runs, ImageSource::Program);
         let nearest =
-            Image { runs: ImageSource::Nearest(NearestProgram::SeaweedfsForMinio), ..pulled.images[0].clone() };
-        assert!(nearest.stand_in().unwrap().contains("SeaweedFS"), "reports name it");
+            Image { runs: ImageSource::Nearest(NearestProgram::RedisForDragonfly), ..pulled.images[0].clone() };
+        assert!(nearest.stand_in().unwrap().contains("Redis"), "reports name it");
     }
 
     #[test]

@@ -25,6 +25,7 @@ use gauntlet_core::finding::Delay;
 use gauntlet_core::remark::Remark;
 use gauntlet_core::supply::Supplies;
 use gauntlet_core::{Capability, Contract, Error, Seed};
+use gauntlet_programs::Kubernetes;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio_util::sync::CancellationToken;
@@ -46,6 +47,8 @@ pub struct ClusterSpec {
     pub needs: BTreeSet<Capability>,
     /// The number of worker nodes for the system under test. The reserved node is additional.
     pub workers: u8,
+    /// One of several versions on which a run qualifies its deployment; `None` for that of the provider.
+    pub kubernetes: Option<Kubernetes>,
     /// Where the images of the system come from.
     pub images: Vec<Image>,
     /// Whether the cluster outlives this process.
@@ -70,6 +73,7 @@ impl ClusterSpec {
             beforehand: vec![],
             needs: BTreeSet::new(),
             workers,
+            kubernetes: None,
             images: vec![],
             detached: false,
             port: 0,

@@ -72,7 +72,8 @@ impl Limits {
         let (kib, cpu_seconds) = (self.memory_mib << 10, 4 * self.time.as_secs().max(1));
         let script = format!(r#"ulimit -d {kib} 2>/dev/null; ulimit -t {cpu_seconds} 2>/dev/null; exec "$0" "$@""#);
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", &script, program]).args(arguments).envs(ENVIRONMENT).kill_on_drop(true);
+        command.args(["-c", &script]).arg(gauntlet_programs::find(program).unwrap_or_else(|| program.into()));
+        command.args(arguments).envs(ENVIRONMENT).kill_on_drop(true);
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
         let ended = async {

@@ -5,6 +5,7 @@
 //! - [`standstill`]: whether anything still makes progress; [`job_log`]: whether a running job does
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
+//! - [`operators`]: what they have created for custom resources
 //! - [`admission`]: programs that exit before network policies have admitted their pods
 //! - [`autoscalers`]: workloads that are still below their minimum
 //! - [`delays`]: other delays that affected a pod
@@ -23,6 +24,7 @@ mod delays;
 mod endless;
 mod job_log;
 mod jobs;
+mod operators;
 mod problems;
 mod references;
 mod standstill;
@@ -33,6 +35,7 @@ pub use autoscalers::{SCALED_WITHIN, below_minimum};
 pub use crashes::retried_jobs;
 pub use delays::met_delays;
 pub use jobs::AwaitedJobs;
+pub use operators::{Created, Operators};
 pub use problems::{Problem, Workload, awaited_driver, problems, unready, workloads};
 pub use references::Existing;
 

@@ -182,6 +182,8 @@ pub struct Image {
 pub enum OwnProgram {
     /// The program of the image `envoyproxy/envoy`.
     Envoy,
+    /// The program of the image `minio/minio`.
+    Minio,
 }
 
 /// Programs that run in place of others whose protocol they speak.
@@ -190,15 +192,12 @@ pub enum OwnProgram {
 pub enum NearestProgram {
     /// Redis, with the options of Dragonfly.
     RedisForDragonfly,
-    /// SeaweedFS, with the options, variables and health checks of MinIO: it speaks S3.
-    SeaweedfsForMinio,
 }
 
 impl NearestProgram {
     fn as_str(self) -> &'static str {
         match self {
             Self::RedisForDragonfly => "a real Redis, which speaks the same protocol",
-            Self::SeaweedfsForMinio => "a real SeaweedFS, which speaks the same protocol",
         }
     }
 }

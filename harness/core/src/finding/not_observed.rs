@@ -70,6 +70,8 @@ pub enum NotObserved {
     ConnectionEnded { url: String, message: String },
     /// The image of a job's container determines its user or group, and has no `sleep` to keep it running.
     ImageWithoutSleep { container: String },
+    /// No object was created for a custom resource, given as `Kind namespace/name`. One with a status has an operator.
+    NothingCreated { resource: String, has_status: bool },
     /// The server did not delay its response on request, which only a stand-in does.
     ResponseNotDelayed { url: String },
     /// Properties that TLS clients could not determine, each with the client's error, if there was one.

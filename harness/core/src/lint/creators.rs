@@ -3,7 +3,7 @@
 
 use super::{Lint, has_any, rules_for};
 use crate::manifests::autoscaler::KEDA;
-use crate::manifests::{Manifest, list};
+use crate::manifests::{Manifest, custom, list};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -24,21 +24,6 @@ pub enum Creator {
 
 /// Namespaces for a cluster's own pods, roles and settings, which are not part of any deployment.
 const SYSTEM_NAMESPACES: [&str; 2] = ["kube-system", "kube-public"];
-
-/// Groups for routing, scaling, certificates and Secrets. A ScaledJob has its pod template in its manifest.
-const PASSIVE_GROUPS: [&str; 10] = [
-    "autoscaling.k8s.io",
-    "bitnami.com",
-    "cert-manager.io",
-    "external-secrets.io",
-    "gateway.networking.k8s.io",
-    KEDA,
-    "networking.istio.io",
-    "security.istio.io",
-    "traefik.io",
-    "traefik.containo.us",
-];
-const MONITORS: [&str; 4] = ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"];
 
 /// Kinds that install other manifests, whose objects may have any name.
 const INSTALLERS: [&str; 5] = ["Application", "ApplicationSet", "HelmChart", "HelmRelease", "Kustomization"];
@@ -96,7 +81,7 @@ impl<'w> Wanted<'w> {
 
     /// Operators name and label their objects after the custom resource or its kind, or as the resource specifies.
     fn may_come_from(&self, custom: &Manifest) -> bool {
-        if PASSIVE_GROUPS.contains(&custom.group()) || MONITORS.contains(&custom.kind()) {
+        if custom::is_passive(custom) {
             return false;
         }
         let (spec, kind) = (&custom.object["spec"], custom.kind().to_lowercase());

@@ -1,6 +1,7 @@
 //! Services as clients see them: their URLs and the pods behind them.
 
 use super::certificate::ServerCertificate;
+use super::entrance::Entrance;
 use super::workload::Workload;
 use super::{Manifest, Manifests, is_tcp, list, target_port};
 use crate::contract::objective::Serving;
@@ -20,6 +21,8 @@ pub struct Endpoint {
     pub url: String,
     /// The address of the host, if it is not a Service and cannot be resolved through DNS alone.
     pub address: Option<String>,
+    /// The controller of the deployment through which it is reached, if any.
+    pub entrance: Option<Entrance>,
     /// The certificate required if the URL uses TLS.
     pub certificate: ServerCertificate,
     /// The controller's reason for not serving the host.
@@ -28,7 +31,7 @@ pub struct Endpoint {
     pub expect: Option<u16>,
     /// Which token of the contract clients send along.
     pub token: Option<String>,
-    /// Whether the request comes from a contract rather than a probe. If so, an error response counts as a failure.
+    /// Whether an error response counts as a failure: the request comes from a contract, or passes a controller.
     pub is_from_contract: bool,
     /// The promise that it answers, if it is a port of a workload of the contract.
     pub promise: Option<String>,
@@ -171,6 +174,7 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
             namespace: namespace.to_owned(),
             url: url(service, workload)?,
             address: None,
+            entrance: None,
             certificate: ServerCertificate::Any,
             denied: None,
             expect: None,

@@ -47,6 +47,14 @@ pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str),
     bindings(manifests, namespace, account).into_iter().filter(reaches).any(may)
 }
 
+/// Whether a role of the manifests lets an account watch a resource, such as `ingresses`, by its name.
+pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), resource: &str) -> bool {
+    let roles = bindings(manifests, namespace, account).into_iter().filter_map(|binding| role(manifests, binding));
+    roles.flat_map(|role| list(role, "rules")).any(|rule| {
+        list(rule, "resources").any(|it| it == resource) && list(rule, "verbs").any(|it| it == "watch" || it == "*")
+    })
+}
+
 /// The role that a binding grants, if the manifests define its rules.
 fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
     let named = &binding.object["roleRef"];

@@ -1,6 +1,6 @@
 //! Objects as JSON values, and access to the metadata that every object has.
 //!
-//! Accessors never fail: a missing field reads as empty, since objects in the store were validated on their way in.
+//! Accessors never fail: a missing field reads as empty, since the API server has validated the objects.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,8 +27,7 @@ impl ObjectKey {
     }
 }
 
-/// The value at a JSON pointer. Like [`Value::pointer`], but without allocating where nothing is escaped: controllers
-/// read fields by the million.
+/// The value at a JSON pointer. Like [`Value::pointer`], but without allocating where nothing is escaped.
 pub fn at<'a>(object: &'a Value, pointer: &str) -> Option<&'a Value> {
     if pointer.contains('~') {
         return object.pointer(pointer);
@@ -80,7 +79,7 @@ pub fn api_version(object: &Value) -> &str {
     str_at(object, "/apiVersion")
 }
 
-/// `metadata.resourceVersion` as the number it is in this store; 0 when absent.
+/// `metadata.resourceVersion` as the number that it is for objects in etcd; 0 when absent.
 pub fn resource_version(object: &Value) -> u64 {
     str_at(object, "/metadata/resourceVersion").parse().unwrap_or(0)
 }

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use embedded_apimachinery::Api;
+use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Draw, MetDelays};
 use embedded_traffic::{Counters, TrafficFault};
 use parking_lot::Mutex;
@@ -287,16 +287,25 @@ impl ClusterNetwork {
 
     /// Keeps the rules of Services and policies up to date, answers DNS queries and serves the simulated external
     /// hosts, until `shutdown`. Returns early only when one of its sockets cannot be served.
-    pub async fn run(&self, api: Arc<dyn Api>, delays: Delays, shutdown: CancellationToken) -> Result<()> {
+    pub async fn run(&self, store: Arc<Store>, delays: Delays, shutdown: CancellationToken) -> Result<()> {
         let at = SocketAddr::from((DNS_SERVER, dns::server::PORT));
-        let answers =
-            dns::Answers::new(api.clone(), self.shared.dns_cache.clone(), delays.dns_cache, self.met_delays().clone());
+        let answers = dns::Answers::new(
+            store.clone(),
+            self.shared.dns_cache.clone(),
+            delays.dns_cache,
+            self.met_delays().clone(),
+        );
         let answers = answers.with_egress(self.egress().clone());
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
-        let services =
-            services::run(api.clone(), self.namespace().clone(), delays, self.late_updates().clone(), shutdown.clone());
-        let policies = policies::run(api, self.clone(), delays, shutdown);
+        let services = services::run(
+            store.clone(),
+            self.namespace().clone(),
+            delays,
+            self.late_updates().clone(),
+            shutdown.clone(),
+        );
+        let policies = policies::run(store, self.clone(), delays, shutdown);
         let (served, (), (), ()) = tokio::join!(dns, outside, services, policies);
         served
     }

@@ -135,10 +135,10 @@ mod tests {
 
     #[test]
     fn an_allowed_host_has_a_port_and_is_not_the_pod_itself() {
-        for text in ["api.example:443", "192.0.2.7:5432", "db.example:5432=127.0.0.1:15432"] {
+        for text in ["store.example:443", "192.0.2.7:5432", "db.example:5432=127.0.0.1:15432"] {
             assert_eq!(text.parse::<AllowedHost>().unwrap().to_string(), text);
         }
-        for text in ["api.example", "https://api.example:443", "*.example:443", "localhost:80", "a.example:1=b"] {
+        for text in ["store.example", "https://store.example:443", "*.example:443", "localhost:80", "a.example:1=b"] {
             assert!(text.parse::<AllowedHost>().is_err(), "{text}");
         }
     }

@@ -65,7 +65,8 @@ impl NetNs {
         &self.path
     }
 
-    pub(crate) fn file(&self) -> &File {
+    /// The open namespace, for `setns`.
+    pub fn file(&self) -> &File {
         &self.file
     }
 

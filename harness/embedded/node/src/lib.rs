@@ -6,6 +6,7 @@
 //! - [`registration`]: Node objects and their heartbeats
 //! - [`runtime`]: containers under `runc`: root file systems, processes, commands inside them, logs
 //! - [`agent`]: the kubelet: pods from watches to status, probes, volumes, environment
+//! - [`server`]: what the API server asks of nodes: logs, commands, forwarded ports, metrics
 
 pub mod agent;
 pub mod image;
@@ -13,3 +14,4 @@ pub mod probe;
 pub mod programs;
 pub mod registration;
 pub mod runtime;
+pub mod server;

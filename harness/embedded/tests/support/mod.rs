@@ -4,6 +4,7 @@
 pub mod client;
 #[allow(dead_code)] // Nor to look at the host.
 pub mod host;
+pub mod kubernetes;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -29,6 +30,6 @@ impl Sandbox {
     }
 
     pub fn config(&self, id: &str) -> Config {
-        Config { state_dir: self.state_dir(), ..Config::new(id, 2) }
+        Config { state_dir: self.state_dir(), kubernetes: kubernetes::programs(), ..Config::new(id, 2) }
     }
 }

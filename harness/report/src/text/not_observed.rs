@@ -108,6 +108,11 @@ pub fn not_observed(reason: &NotObserved) -> String {
                 "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, it is inspected without that"
             );
         }
+        NotObserved::NothingCreated { resource, has_status } => {
+            let why =
+                if *has_status { "see its status" } else { "it has no status either, so no operator seems to run" };
+            return format!("nothing was created for {resource}: {why}");
+        }
         NotObserved::ResponseNotDelayed { url } => {
             return format!("{url} did not delay its response: only a stand-in does so on request");
         }

@@ -36,7 +36,19 @@ pub fn remark(remark: &Remark) -> String {
             hidden([jobs, with_exec_probes, with_hooks, without_pre_stop], sidecars)
         }
         Remark::NeedsContract { headless, without_volume } => needs_contract(headless, without_volume),
-        Remark::Omitted { kinds } => format!("omitted because they have no effect on this cluster: {}", by_kind(kinds)),
+        Remark::Omitted { kinds } => format!("omitted because nothing on this cluster serves them: {}", by_kind(kinds)),
+        Remark::CreatedByOperators { workloads } => {
+            format!("created by operators, and judged too: {}", workloads.join(", "))
+        }
+        Remark::PlacementDiffers { scenario, workloads } => {
+            let moved = workloads
+                .iter()
+                .map(|(name, [then, now])| format!("{name} is on {} (was: {})", now.join(", "), then.join(", ")));
+            format!(
+                "{scenario} has another placement than in the run that it repeats: {}",
+                moved.collect::<Vec<_>>().join("; ")
+            )
+        }
         Remark::ConstraintsRemoved { constraints } => {
             format!("no node of this cluster has {}: pods run without it", constraints.join(", "))
         }

@@ -4,7 +4,9 @@ use crate::deployment::manifests::{self, plain, relative};
 use gauntlet_cluster::render::{is_kustomization, kustomization_of};
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_core::manifests::Manifest;
 use gauntlet_core::yaml;
+use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -19,18 +21,17 @@ struct Layer {
 
 /// Relocates each mistake that patches introduce (of the overlay, a base or a component) to those patches. File paths
 /// are relative to `here`. A mistake keeps its location if the kustomization cannot be rendered without its patches.
-/// `namespace` is for objects that set none.
-pub async fn locate(overlay: &Path, here: &Path, namespace: Option<&str>, found: &mut [Located]) {
+pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: &mut [Located]) {
     let mut layers = vec![Layer { folder: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
     while let Some(layer) = layers.pop() {
         let Some(own) = Kustomization::read(&layer.folder) else { continue };
         let renames = layer.renames || own.renames;
         let mut open = layer.open;
-        let Ok(mut inherited) = take(&mut open, found, renames, own.without_patches(0, namespace).await) else {
+        let Ok(mut inherited) = take(&mut open, found, renames, own.without_patches(0, settings).await) else {
             continue;
         };
         for (place, component) in own.components.iter().enumerate() {
-            let with = own.without_patches(place + 1, namespace).await;
+            let with = own.without_patches(place + 1, settings).await;
             let Ok(made) = take(&mut open, found, renames, with) else { break };
             let Some(component) = Kustomization::read(component) else { continue };
             made.into_iter().for_each(|at| component.claim(&mut found[at], renames, here));
@@ -41,12 +42,19 @@ pub async fn locate(overlay: &Path, here: &Path, namespace: Option<&str>, found:
                 break;
             }
             // It has rendered with its restrictor as a part of the overlay.
-            let read = manifests::read(folder, here, &[], namespace, LoadRestrictor::Off).await;
-            let has = read.map(|read| super::findings(&read.manifests, None).0).map_err(Error::from);
+            let read = manifests::read(folder, here, &[], settings.0, LoadRestrictor::Off).await;
+            let has = async { mistakes(&read?.manifests, settings.1).await }.await;
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
             layers.push(Layer { folder: folder.clone(), open, renames });
         }
     }
+}
+
+/// The namespace for objects that set none, and the API server that is asked, if any.
+type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
+
+async fn mistakes(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
+    Ok(super::findings(manifests, None, &super::ask(server, manifests).await?).0)
 }
 
 /// Removes from `open` the mistakes that also occur in `there`, and returns them.
@@ -99,9 +107,13 @@ impl Kustomization {
     }
 
     /// The mistakes of its resources with only the first `components` components applied.
-    async fn without_patches(&self, components: usize, namespace: Option<&str>) -> Result<Vec<Located>, Error> {
+    async fn without_patches(
+        &self,
+        components: usize,
+        (namespace, server): Settings<'_>,
+    ) -> Result<Vec<Located>, Error> {
         let read = manifests::without_patches(&self.resources, &self.components[..components], namespace).await?;
-        Ok(super::findings(&read, None).0)
+        mistakes(&read, server).await
     }
 
     /// Locates a mistake in this kustomization: in a patch, an added resource, or the kustomization file itself.

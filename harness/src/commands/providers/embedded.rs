@@ -8,6 +8,7 @@ use gauntlet_core::Error;
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
 use gauntlet_provider_embedded::{Embedded, Policy, Wanted};
+use std::collections::BTreeSet;
 
 #[async_trait]
 impl CommandLineProvider for Embedded {
@@ -24,6 +25,9 @@ impl CommandLineProvider for Embedded {
         let can_pull = settings.policy != Policy::Never;
         host::ensure_cluster(arguments.no_install).await?;
         self.check().await?;
+        for version in run.scenarios.iter().map(|planned| planned.kubernetes).collect::<BTreeSet<_>>() {
+            self.control_plane.programs(version).await?;
+        }
         let (mut wanted, mut objects) = (Wanted::default(), Vec::new());
         for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
             let adapted = self.adapt(system.render().await?.objects.clone(), &system.contract.images);

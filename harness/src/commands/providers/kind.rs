@@ -61,7 +61,7 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
             base: arguments.agent_base.clone().unwrap_or_else(base::of_this_machine),
         },
     };
-    let image = match (&arguments.node_image, &arguments.kubernetes) {
+    let image = match (&arguments.node_image, arguments.kubernetes.first()) {
         (Some(own), _) => NodeImage::Own(own),
         (None, Some(version)) => NodeImage::Of(version),
         (None, None) => NodeImage::Default,

@@ -15,7 +15,7 @@ use gauntlet_core::{Error, suggest};
 use gauntlet_engine::clean::Cleaned;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::setup::System;
-use gauntlet_provider_embedded::Embedded;
+use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use std::sync::Arc;
 
 /// A provider as the command line uses it.
@@ -60,6 +60,8 @@ pub struct Details<'a> {
     pub images: Option<&'a ImageArgs>,
     /// Listeners run for the images that an embedded cluster cannot have.
     pub stand_ins: bool,
+    /// Missing programs are not fetched.
+    pub no_install: bool,
 }
 
 const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
@@ -79,6 +81,17 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
         "kubeconfig" => Arc::new(kubeconfig::from_arguments(arguments, details)?),
         "kind" => Arc::new(kind(details)?),
         _ => Arc::new(Embedded {
+            control_plane: ControlPlane {
+                version: details
+                    .kind
+                    .map(KindArgs::versions)
+                    .transpose()?
+                    .into_iter()
+                    .flatten()
+                    .next()
+                    .unwrap_or_default(),
+                no_install: details.no_install,
+            },
             host_access: details.host_access,
             ideal: details.ideal,
             dns_ttl: details.dns_ttl,
@@ -94,7 +107,7 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
     let kind = details.kind.unwrap_or(&none);
     let no_images = ImageArgs::default();
     let images = details.images.unwrap_or(&no_images);
-    let options: [(&str, bool, &[&str]); 20] = [
+    let options: [(&str, bool, &[&str]); 21] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
         ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
@@ -104,7 +117,8 @@ fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), E
         ("--ideal", details.ideal, &["embedded"]),
         ("--dns-ttl", details.dns_ttl.is_some(), &["embedded"]),
         ("--kind-config", kind.kind_config.is_some(), &["kind"]),
-        ("--kubernetes", kind.kubernetes.is_some(), &["kind"]),
+        ("--kubernetes", !kind.kubernetes.is_empty(), &["embedded", "kind"]),
+        ("--kubernetes with several versions", kind.kubernetes.len() > 1, &["embedded"]),
         ("--node-image", kind.node_image.is_some(), &["kind"]),
         ("--image-archive", !images.image_archive.is_empty(), &["embedded", "kind"]),
         ("--pull", images.pull.is_some(), &["embedded"]),

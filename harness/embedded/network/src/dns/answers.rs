@@ -6,10 +6,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
 use embedded_apimachinery::object::{self, Object, bool_at, str_at};
 use embedded_apimachinery::resource::{NAMESPACES, PODS};
-use embedded_apimachinery::{Api, ApiExt};
 use hickory_server::proto::rr::RecordType;
 use parking_lot::Mutex;
 
@@ -24,7 +24,7 @@ const TTL: Duration = Duration::from_secs(5);
 
 /// The caching resolver.
 pub struct Answers {
-    api: Arc<dyn Api>,
+    store: Arc<Store>,
     /// How long an answer is cached; zero queries the API each time.
     lasts: Duration,
     /// Records the pods that get a stale answer.
@@ -52,8 +52,8 @@ struct Kept {
 }
 
 impl Answers {
-    pub fn new(api: Arc<dyn Api>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
-        Self { api, lasts, met, cache, egress: Egress::default() }
+    pub fn new(store: Arc<Store>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
+        Self { store, lasts, met, cache, egress: Egress::default() }
     }
 
     /// Lets it answer for allowed hosts outside of the cluster, and record the others.
@@ -64,7 +64,7 @@ impl Answers {
 
     /// The answer to a client at this address, and its TTL.
     pub fn give(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
-        let mut right = zone::resolve(self.api.as_ref(), name, kind);
+        let mut right = zone::resolve(self.store.as_ref(), name, kind);
         self.look_outside(client, name, kind, &mut right);
         if self.lasts.is_zero() {
             return (right, TTL);
@@ -116,7 +116,7 @@ impl Answers {
         let Some((_, last)) = name.rsplit_once('.') else { return false };
         !["local", "svc", "arpa"].contains(&last)
             && !name.contains(".svc.")
-            && self.api.find(&NAMESPACES, "", last).is_none()
+            && self.store.get(&NAMESPACES, "", last).is_none()
     }
 
     fn note(&self, client: IpAddr, name: &str, age: Duration) {
@@ -126,7 +126,7 @@ impl Answers {
     }
 
     fn pod_at(&self, client: IpAddr) -> Option<Object> {
-        let (address, (pods, _)) = (client.to_string(), self.api.list(&PODS, None));
+        let (address, pods) = (client.to_string(), self.store.list(&PODS, None));
         let has_ended = |pod: &Object| matches!(str_at(pod, "/status/phase"), "Succeeded" | "Failed");
         let is_it = |pod: &Object| {
             str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
@@ -138,7 +138,6 @@ impl Answers {
 #[cfg(test)]
 mod tests {
     use embedded_apimachinery::resource::SERVICES;
-    use embedded_apimachinery::{Actor, Store};
     use serde_json::json;
 
     use super::*;
@@ -148,8 +147,8 @@ mod tests {
     fn answers(lasts: Duration) -> (Arc<Store>, Answers) {
         let store = Arc::new(Store::default());
         let pod = json!({"metadata": {"name": "web"}, "status": {"phase": "Running", "podIP": "10.244.1.2"}});
-        Api::create(&store, &Actor::system("test"), &PODS, "ns", pod).unwrap();
-        (store.clone(), Answers::new(Arc::new(store), Cache::default(), lasts, MetDelays::default()))
+        store.add(&PODS, "ns", pod);
+        (store.clone(), Answers::new(store, Cache::default(), lasts, MetDelays::default()))
     }
 
     #[test]
@@ -159,7 +158,7 @@ mod tests {
             let ask = || answers.give("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
             assert!(!ask());
             let service = json!({"metadata": {"name": "db"}, "spec": {"clusterIP": "10.96.0.20"}});
-            Api::create(&store, &Actor::system("test"), &SERVICES, "ns", service).unwrap();
+            store.add(&SERVICES, "ns", service);
             assert_eq!(ask(), !is_late);
             let met: Vec<String> = answers.met.of("ns", "web").into_iter().map(|delay| delay.of).collect();
             assert_eq!(met, if is_late { vec![NAME.to_owned()] } else { vec![] });

@@ -15,9 +15,9 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use embedded_apimachinery::Store;
 use embedded_apimachinery::object::{self, bool_at, int_at, list_at, str_at};
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, SERVICES};
-use embedded_apimachinery::{Api, ApiExt};
 use hickory_server::proto::rr::RecordType;
 use serde_json::Value;
 
@@ -59,11 +59,11 @@ pub struct Answer {
 }
 
 /// Answers a query. `name` is absolute, in lower case, without the final dot.
-pub fn resolve(api: &dyn Api, name: &str, kind: RecordType) -> Answer {
+pub fn resolve(store: &Store, name: &str, kind: RecordType) -> Answer {
     let mut answer = Answer::default();
     let mut wanted = name.to_owned();
     for _ in 0..ALIAS_LIMIT {
-        let Some(records) = records_at(api, &wanted) else {
+        let Some(records) = records_at(store, &wanted) else {
             // The alias exists, even when its target is not in this zone.
             answer.exists |= !answer.answers.is_empty();
             return answer;
@@ -80,7 +80,7 @@ pub fn resolve(api: &dyn Api, name: &str, kind: RecordType) -> Answer {
             None => break,
         }
     }
-    answer.additionals = addresses_of_targets(api, &answer.answers);
+    answer.additionals = addresses_of_targets(store, &answer.answers);
     answer
 }
 
@@ -98,7 +98,7 @@ impl Data {
     }
 }
 
-fn addresses_of_targets(api: &dyn Api, answers: &[Record]) -> Vec<Record> {
+fn addresses_of_targets(store: &Store, answers: &[Record]) -> Vec<Record> {
     let targets: BTreeSet<&String> = answers
         .iter()
         .filter_map(|record| match &record.data {
@@ -107,7 +107,7 @@ fn addresses_of_targets(api: &dyn Api, answers: &[Record]) -> Vec<Record> {
         })
         .collect();
     let addresses = |target: &String| {
-        let records = records_at(api, target).unwrap_or_default();
+        let records = records_at(store, target).unwrap_or_default();
         let name = target.clone();
         let addresses = records.into_iter().filter(|data| matches!(data, Data::A(_)));
         addresses.map(move |data| Record { name: name.clone(), data }).collect::<Vec<_>>()
@@ -116,9 +116,9 @@ fn addresses_of_targets(api: &dyn Api, answers: &[Record]) -> Vec<Record> {
 }
 
 /// All records of a name; `None` when it does not exist.
-fn records_at(api: &dyn Api, name: &str) -> Option<Vec<Data>> {
+fn records_at(store: &Store, name: &str) -> Option<Vec<Data>> {
     if let Some(reversed) = name.strip_suffix(".in-addr.arpa") {
-        return reverse(api, reversed);
+        return reverse(store, reversed);
     }
     let below = name.strip_suffix(CLUSTER_DOMAIN)?;
     if below.is_empty() {
@@ -127,34 +127,34 @@ fn records_at(api: &dyn Api, name: &str) -> Option<Vec<Data>> {
     let labels: Vec<&str> = below.strip_suffix('.')?.rsplit('.').collect();
     match labels.as_slice() {
         ["svc" | "pod"] => Some(Vec::new()),
-        ["svc" | "pod", ns] => api.find(&NAMESPACES, "", ns).map(|_| Vec::new()),
-        ["pod", ns, address] => pod(api, ns, address),
-        ["svc", ns, service] => Named::find(api, ns, service)?.whole(),
+        ["svc" | "pod", ns] => store.get(&NAMESPACES, "", ns).map(|_| Vec::new()),
+        ["pod", ns, address] => pod(store, ns, address),
+        ["svc", ns, service] => Named::find(store, ns, service)?.whole(),
         ["svc", ns, service, proto] if proto.starts_with('_') => {
-            Named::find(api, ns, service)?.ports(None, proto).map(|_| Vec::new())
+            Named::find(store, ns, service)?.ports(None, proto).map(|_| Vec::new())
         }
-        ["svc", ns, service, host] => Named::find(api, ns, service)?.endpoint(host),
-        ["svc", ns, service, proto, port] => Named::find(api, ns, service)?.ports(Some(port), proto),
+        ["svc", ns, service, host] => Named::find(store, ns, service)?.endpoint(host),
+        ["svc", ns, service, proto, port] => Named::find(store, ns, service)?.ports(Some(port), proto),
         _ => None,
     }
 }
 
-fn pod(api: &dyn Api, ns: &str, address: &str) -> Option<Vec<Data>> {
-    api.find(&NAMESPACES, "", ns)?;
+fn pod(store: &Store, ns: &str, address: &str) -> Option<Vec<Data>> {
+    store.get(&NAMESPACES, "", ns)?;
     Some(vec![Data::A(address.replace('-', ".").parse().ok()?)])
 }
 
 /// The names of a Service's address or an endpoint's address.
-fn reverse(api: &dyn Api, reversed: &str) -> Option<Vec<Data>> {
+fn reverse(store: &Store, reversed: &str) -> Option<Vec<Data>> {
     let octets: Vec<&str> = reversed.rsplit('.').collect();
     let address: Ipv4Addr = octets.join(".").parse().ok()?;
-    let (services, _) = api.list(&SERVICES, None);
+    let services = store.list(&SERVICES, None);
     if let Some(service) = services.iter().find(|service| cluster_ips(service).contains(&address)) {
         return Some(vec![Data::Ptr(name_of(object::namespace(service), object::name(service)))]);
     }
     let mut names = BTreeSet::new();
     for service in &services {
-        let named = Named::of(api, service.clone());
+        let named = Named::of(store, service.clone());
         let owner = name_of(object::namespace(service), object::name(service));
         let hosts = named.endpoints().into_iter().filter(|endpoint| endpoint.address == address);
         names.extend(hosts.map(|endpoint| Data::Ptr(format!("{}.{owner}", endpoint.host))));
@@ -187,12 +187,12 @@ struct Endpoint {
 }
 
 impl Named {
-    fn find(api: &dyn Api, ns: &str, service: &str) -> Option<Self> {
-        Some(Self::of(api, api.find(&SERVICES, ns, service)?))
+    fn find(store: &Store, ns: &str, service: &str) -> Option<Self> {
+        Some(Self::of(store, store.get(&SERVICES, ns, service)?))
     }
 
-    fn of(api: &dyn Api, service: object::Object) -> Self {
-        let (slices, _) = api.list(&ENDPOINT_SLICES, Some(object::namespace(&service)));
+    fn of(store: &Store, service: object::Object) -> Self {
+        let slices = store.list(&ENDPOINT_SLICES, Some(object::namespace(&service)));
         Self { service, slices }
     }
 

@@ -9,7 +9,8 @@
 //! Where Kubernetes leaves a choice:
 //! - A change affects established connections: every packet from the initiating side is evaluated.
 //! - What comes from the cluster's own namespace, which holds all nodes, counts as the pod's own node and passes: probes,
-//!   pods with `hostNetwork`, the API server's proxy. Pods reach their own node's address too.
+//!   pods with `hostNetwork`, the API server's proxy. What it sends through a Service, such as calls of webhooks, comes from
+//!   the control plane's address and is judged. Pods reach their own node's address too.
 //! - `ipBlock` means addresses, those of pods too. The API server is an address like others: the one behind its Service.
 //! - DNS, which is no pod here, is judged as one in `kube-system` with the label `k8s-app: kube-dns`.
 //!
@@ -29,11 +30,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
-use embedded_apimachinery::informer::Informer;
 use embedded_apimachinery::object;
 use embedded_apimachinery::resource::{NAMESPACES, NETWORK_POLICIES, PODS};
-use embedded_apimachinery::view::{Change, View};
-use embedded_apimachinery::{Api, GroupResource};
+use embedded_apimachinery::{Change, GroupResource, Store};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
@@ -62,20 +61,19 @@ const RETRY: Duration = Duration::from_secs(1);
 const COVERED_WITHIN: Duration = Duration::from_secs(20);
 
 /// Keeps the network's rules in sync with its policies, until `shutdown`.
-pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Delays, shutdown: CancellationToken) {
+pub(crate) async fn run(store: Arc<Store>, network: ClusterNetwork, delays: Delays, shutdown: CancellationToken) {
     let _enforcing = network.coverage().enforce();
-    let mut informer = Informer::new(api, vec![NETWORK_POLICIES, NAMESPACES, PODS]);
-    let (mut view, mut changes) = (View::default(), Vec::new());
+    let (mut watcher, mut changes) = (store.watch(&[NETWORK_POLICIES, NAMESPACES, PODS]), Vec::new());
     let (mut known, mut table) = (Known::default(), LoadedTable::new(WHAT));
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
     let mut membership = network.coverage().membership();
     loop {
-        // The order matters: the object of an attached pod is then already in the view.
+        // The order matters: the object of an attached pod is then already among the changes.
         let wanted = *membership.borrow_and_update();
         let attached = (known.membership != Some(wanted)).then(|| network.attached());
-        changes.extend(informer.drain(&mut view));
+        changes.extend(watcher.drain());
         let mut outdated = !table.is_known();
-        outdated |= known.take_in(&changes, &view);
+        outdated |= known.take_in(&changes, &store);
         changes.clear();
         if let Some(attached) = attached {
             outdated |= known.pods.set_attached(attached);
@@ -99,7 +97,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, network: ClusterNetwork, delays: Dela
         }
         let changed = async {
             tokio::select! {
-                () = informer.wait(&mut view, &mut changes) => {}
+                change = watcher.next() => changes.push(change),
                 _ = membership.changed() => {}
             }
             tokio::time::sleep(GATHER).await;
@@ -131,8 +129,8 @@ struct Known {
 }
 
 impl Known {
-    /// Whether rules may depend on one of these changes. `view` has them already.
-    fn take_in(&mut self, changes: &[Change], view: &View) -> bool {
+    /// Whether rules may depend on one of these changes. `store` has them already.
+    fn take_in(&mut self, changes: &[Change], store: &Store) -> bool {
         let differs = |change: &Change, pointer: &str| {
             let part = |object: &Option<_>| {
                 object.as_ref().map(|object: &embedded_apimachinery::Object| object.pointer(pointer).cloned())
@@ -144,10 +142,12 @@ impl Known {
         };
         let (policies, namespaces) = (any(NETWORK_POLICIES, "/spec"), any(NAMESPACES, "/metadata/labels"));
         if policies {
-            self.cluster.policies = view.all(&NETWORK_POLICIES).map(|policy| Policy::of(policy)).collect();
+            self.cluster.policies =
+                store.list(&NETWORK_POLICIES, None).into_iter().map(|policy| Policy::of(&policy)).collect();
         }
         if namespaces {
-            let labels = view.all(&NAMESPACES).map(|ns| (object::name(ns).to_owned(), object::labels(ns)));
+            let labels =
+                store.list(&NAMESPACES, None).into_iter().map(|ns| (object::name(&ns).to_owned(), object::labels(&ns)));
             self.cluster.namespaces = labels.collect();
         }
         let mut pods = false;

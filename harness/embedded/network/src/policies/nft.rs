@@ -1,8 +1,8 @@
 //! The nftables table for compiled policies, and the changes that lead from one to the next.
 //!
 //! Pods pass `forward` on their way to each other, and `input` on their way to what the cluster's namespace itself
-//! holds: nodes, the API server, DNS, hosts outside. What comes from there passes `output`, where nothing is judged:
-//! it counts as the pod's own node. Packets are seen with the addresses behind Services, since destinations are
+//! holds: nodes, the API server, DNS, hosts outside. What comes from there passes `output`, where only the control
+//! plane's connections to pods are judged: the rest counts as the pod's own node. Packets are seen with the addresses behind Services, since destinations are
 //! changed before either hook.
 //!
 //! Every packet from the initiating side of a connection is evaluated, and only those: replies pass, and a change of
@@ -15,7 +15,7 @@ use std::net::Ipv4Addr;
 
 use super::model::Protocol;
 use super::rules::{Allow, Chain, Direction, PortRange, Rules};
-use crate::address::POD_CIDR;
+use crate::address::{CONTROL_PLANE, POD_CIDR};
 use crate::faults::nft::pass_returning;
 use crate::nft::table::Table;
 
@@ -105,6 +105,10 @@ fn hooks() -> String {
 \tchain input {{
 \t\ttype filter hook input priority 10
 \t\tiif != \"lo\" jump judge
+\t}}
+\tchain output {{
+\t\ttype filter hook output priority 10
+\t\tip saddr {CONTROL_PLANE} ip daddr {POD_CIDR} jump judge
 \t}}
 ",
         pass_returning()

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use embedded_apimachinery::Change;
 use embedded_apimachinery::object::{self, Object, list_at};
-use embedded_apimachinery::view::Change;
 use serde_json::Value;
 
 use super::model::Pod;

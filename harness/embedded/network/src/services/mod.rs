@@ -15,10 +15,8 @@ pub mod nft;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use embedded_apimachinery::informer::Informer;
+use embedded_apimachinery::Store;
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, SERVICES};
-use embedded_apimachinery::view::View;
-use embedded_apimachinery::{Api, Object};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -38,16 +36,15 @@ const RETRY: Duration = Duration::from_secs(1);
 
 /// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They follow a change
 /// after a latency, and change at most once in `min_sync_period`, as kube-proxy calls it.
-pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
-    let mut informer = Informer::new(api, vec![SERVICES, ENDPOINT_SLICES]);
-    let (mut view, mut table) = (View::default(), LoadedTable::new(WHAT));
+pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
+    let mut watcher = store.watch(&[SERVICES, ENDPOINT_SLICES]);
+    let mut table = LoadedTable::new(WHAT);
     let shortest = GATHER.max(delays.sync_latency / 4);
     // When the oldest change was seen that the rules do not follow yet.
     let mut pending_since = None;
     for update in 0_u64.. {
-        informer.drain(&mut view);
-        let [services, slices] =
-            [SERVICES, ENDPOINT_SLICES].map(|resource| view.all(&resource).cloned().collect::<Vec<Object>>());
+        watcher.drain();
+        let [services, slices] = [SERVICES, ENDPOINT_SLICES].map(|resource| store.list(&resource, None));
         let (mut retry, next) = (Duration::MAX, Instant::now() + delays.min_sync_period);
         if let Err(error) = table.load(&namespace, nft::table(&frontends::compile(&services, &slices))).await {
             tracing::error!(%error, "services are not up to date");
@@ -56,7 +53,7 @@ pub async fn run(api: Arc<dyn Api>, namespace: NetNs, delays: Delays, late: Late
             late.note(since..SystemTime::now(), delays);
         }
         let changed = async {
-            informer.wait(&mut view, &mut Vec::new()).await;
+            watcher.next().await;
             pending_since.get_or_insert_with(SystemTime::now);
             let latency = delays.draw.mostly_short(&format!("Service rules {update}"), shortest, delays.sync_latency);
             tokio::time::sleep_until(next.max(Instant::now() + latency)).await;

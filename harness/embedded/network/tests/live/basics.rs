@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::SERVICES;
-use embedded_apimachinery::{Actor, Api, ApiExt, Store};
+use embedded_apimachinery::{ObjectKey, Store};
 use embedded_network::address::{DNS_SERVER, DNS_SERVICE};
 use embedded_network::netns::NetNs;
 use embedded_network::{ClusterNetwork, Delays, PodAttachment};
@@ -195,8 +195,8 @@ pub async fn dns_answers_pods_through_its_service() {
     cluster.serve("web", WEB, &[web.address]);
     assert_eq!(query(&cluster, &pod, "web.ns.svc.cluster.local").await, (0, 1));
     assert_eq!(query(&cluster, &pod, "example.org").await, (3, 0));
-    cluster.api.delete(&Actor::system("test"), &SERVICES, "ns", "web", &Default::default()).unwrap();
-    assert!(cluster.api.find(&SERVICES, "ns", "web").is_none());
+    cluster.store.remove(&SERVICES, &ObjectKey::new("ns", "web"));
+    assert!(cluster.store.get(&SERVICES, "ns", "web").is_none());
     assert_eq!(query(&cluster, &pod, "web.ns.svc.cluster.local").await, (3, 0));
     cluster.stop().await;
 }
@@ -243,8 +243,8 @@ pub async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
     network.add_node("node-1", node(1)).await.unwrap();
     let shutdown = CancellationToken::new();
     let running = {
-        let (network, api, shutdown) = (network.clone(), Arc::new(Arc::new(Store::default())), shutdown.clone());
-        tokio::spawn(async move { network.run(api, Delays::default(), shutdown).await.unwrap() })
+        let (network, store, shutdown) = (network.clone(), Arc::new(Store::default()), shutdown.clone());
+        tokio::spawn(async move { network.run(store, Delays::default(), shutdown).await.unwrap() })
     };
     let pod = network.attach("pod", node(1)).await.unwrap();
     let during = host(directory.path());

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, PODS, SERVICES};
-use embedded_apimachinery::{Actor, Api, GroupResource, Store};
+use embedded_apimachinery::{GroupResource, Store};
 use embedded_network::{ClusterNetwork, Delays, NodeIndex, PodAttachment};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 pub struct Cluster {
     directory: tempfile::TempDir,
     pub network: ClusterNetwork,
-    pub api: Arc<Store>,
+    pub store: Arc<Store>,
     shutdown: CancellationToken,
 }
 
@@ -30,16 +30,17 @@ impl Cluster {
         for index in [1, 2] {
             network.add_node(&format!("node-{index}"), node(index)).await.unwrap();
         }
-        let cluster = Self { directory, network, api: Arc::new(Store::default()), shutdown: CancellationToken::new() };
+        let cluster =
+            Self { directory, network, store: Arc::new(Store::default()), shutdown: CancellationToken::new() };
         cluster.make(&NAMESPACES, "", json!({"metadata": {"name": "ns"}}));
-        let (network, api) = (cluster.network.clone(), cluster.api.clone());
+        let (network, store) = (cluster.network.clone(), cluster.store.clone());
         let shutdown = cluster.shutdown.clone();
-        tokio::spawn(async move { network.run(Arc::new(api), delays, shutdown).await.unwrap() });
+        tokio::spawn(async move { network.run(store, delays, shutdown).await.unwrap() });
         cluster
     }
 
     pub fn make(&self, resource: &GroupResource, ns: &str, object: Value) {
-        Api::create(&self.api, &Actor::system("test"), resource, ns, object).unwrap();
+        self.store.add(resource, ns, object);
     }
 
     /// Attaches a pod of namespace `ns` without labels, whose name is its uid.
@@ -50,7 +51,7 @@ impl Cluster {
     /// Attaches a pod with the uid that its object has.
     pub async fn attach_as(&self, pod: Value, on: NodeIndex) -> embedded_network::Result<PodAttachment> {
         let uid = pod["metadata"]["uid"].as_str().unwrap().to_owned();
-        Store::create(&self.api, &PODS, pod).unwrap();
+        self.store.put(&PODS, pod);
         self.network.attach(&uid, on).await
     }
 
@@ -76,11 +77,7 @@ impl Cluster {
 
     pub fn set_endpoints(&self, name: &str, endpoints: &[Ipv4Addr]) {
         let endpoints: Vec<Value> = endpoints.iter().map(|ip| json!({"addresses": [ip]})).collect();
-        let change = &mut |slice: &mut Value| {
-            slice["endpoints"] = json!(endpoints);
-            Ok(())
-        };
-        self.api.modify(&Actor::system("test"), &ENDPOINT_SLICES, "ns", name, "", change).unwrap();
+        self.store.edit(&ENDPOINT_SLICES, "ns", name, |slice| slice["endpoints"] = json!(endpoints));
     }
 
     pub async fn stop(self) {

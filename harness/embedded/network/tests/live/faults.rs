@@ -4,7 +4,6 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::{NETWORK_POLICIES, PODS};
-use embedded_apimachinery::{Actor, Api, DeleteOptions};
 use embedded_network::PodAttachment;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
@@ -142,8 +141,7 @@ pub async fn a_cut_follows_a_pod_that_comes_back_with_another_address() {
     let cluster = Cluster::start().await;
     let [_, b, client] = three(&cluster).await;
     cluster.network.disturb("f", cut(pod("a"), pod("b"))).await.unwrap();
-    let gone = DeleteOptions { grace_period: Some(0), ..DeleteOptions::default() };
-    Api::delete(&cluster.api, &Actor::system("test"), &PODS, "ns", "a", &gone).unwrap();
+    cluster.store.remove(&PODS, &embedded_apimachinery::ObjectKey::new("ns", "a"));
     cluster.network.detach("a").await.unwrap();
     let again = serde_json::json!({"metadata": {"namespace": "ns", "name": "a", "uid": "a2"}});
     let again = cluster.attach_as(again, node(1)).await.unwrap();

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::{NAMESPACES, NETWORK_POLICIES, SERVICES};
-use embedded_apimachinery::{Actor, Api, ApiExt, DeleteOptions};
 use embedded_network::address::{CONTROL_PLANE, DNS_SERVER, DNS_SERVICE, METADATA, OUTSIDE};
 use embedded_network::{Delays, PodAttachment};
 use proptest::strategy::{Strategy, ValueTree};
@@ -34,8 +33,7 @@ impl Cluster {
     }
 
     fn lift(&self, namespace: &str, name: &str) {
-        let options = DeleteOptions::default();
-        Api::delete(&self.api, &Actor::system("test"), &NETWORK_POLICIES, namespace, name, &options).unwrap();
+        self.store.remove(&NETWORK_POLICIES, &embedded_apimachinery::ObjectKey::new(namespace, name));
     }
 
     /// Waits until the policies that are there now are in force: a pod that is attached then is covered by all of them.
@@ -92,7 +90,7 @@ pub async fn connections_match_a_naive_reading_of_random_policies() {
     for round in 0..WORLDS {
         let mut world = random::world().new_tree(&mut runner).unwrap().current();
         for (name, labels) in &world.namespaces {
-            if cluster.api.find(&NAMESPACES, "", name).is_none() {
+            if cluster.store.get(&NAMESPACES, "", name).is_none() {
                 cluster.make(&NAMESPACES, "", json!({"metadata": {"name": name, "labels": labels}}));
             }
         }
@@ -189,12 +187,9 @@ pub async fn changes_of_policies_and_labels_take_effect() {
     let allow = json!({"podSelector": {}, "ingress": [{"from": [{"podSelector": {"matchLabels": {"in": "yes"}}}]}]});
     cluster.restrict(policy("allow", allow));
     let relabel = |labels: Value| {
-        let change = &mut |pod: &mut Value| {
-            pod["metadata"]["labels"] = labels.clone();
-            Ok(())
-        };
-        let pods = &embedded_apimachinery::resource::PODS;
-        cluster.api.modify(&Actor::system("test"), pods, "ns", "client", "", change).unwrap();
+        cluster
+            .store
+            .edit(&embedded_apimachinery::resource::PODS, "ns", "client", |pod| pod["metadata"]["labels"] = labels);
     };
     relabel(json!({"in": "yes"}));
     until_answered(&client, to, true).await;
@@ -241,12 +236,8 @@ pub async fn a_new_pod_is_refused_until_it_is_known_as_a_peer() {
     // As long as the API knows of no container that has started.
     assert_eq!(tcp(&client, (server.address, 80).into(), ALLOWED).await, Seen::Refused);
     assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, Seen::Timeout);
-    let start = &mut |pod: &mut Value| {
-        pod["status"] = json!({"containerStatuses": [{"state": {"running": {}}}]});
-        Ok(())
-    };
-    let pods = &embedded_apimachinery::resource::PODS;
-    cluster.api.modify(&Actor::system("test"), pods, "ns", "client", "", start).unwrap();
+    let running = json!({"containerStatuses": [{"state": {"running": {}}}]});
+    cluster.store.edit(&embedded_apimachinery::resource::PODS, "ns", "client", |pod| pod["status"] = running);
     let started = Instant::now();
     while tcp(&client, (server.address, 80).into(), ALLOWED).await != Seen::Open {
         assert!(started.elapsed() < ALLOWED, "it is still refused");
@@ -271,7 +262,7 @@ pub async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     cluster.serve("web", web, &[server.address, client.address]);
     cluster.serve("dns", DNS_SERVICE, &[DNS_SERVER]);
     serve(&client, &[53], &[]).await;
-    assert!(cluster.api.find(&SERVICES, "ns", "dns").is_some());
+    assert!(cluster.store.get(&SERVICES, "ns", "dns").is_some());
     let to_dns = json!({"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "kube-system"}},
         "podSelector": {"matchLabels": {"k8s-app": "kube-dns"}}});
     let spec = |egress: Value| json!({"podSelector": {}, "policyTypes": ["Egress"], "egress": egress});

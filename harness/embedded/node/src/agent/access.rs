@@ -3,11 +3,12 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use async_trait::async_trait;
-use embedded_apimachinery::kubelet::{Duplex, ExecOptions, ExecOutput, ExecSession, Kubelet, LogOptions, LogStream};
-use embedded_apimachinery::{Status, object};
+use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
+use embedded_apimachinery::resource::PODS;
+use embedded_apimachinery::{Object, Status, object};
 use futures::StreamExt;
 use serde_json::Value;
+use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 
 use super::NodeAgent;
@@ -15,16 +16,18 @@ use super::launch;
 use super::power::Phase;
 use super::slot::{self, Slot, State};
 use crate::runtime::ContainerRuntime;
-
-/// Where a kubelet serves logs and commands; here only its errors name it.
-const KUBELET_PORT: u16 = 10250;
+use crate::server;
 
 /// The number of output chunks buffered for a slow client.
 const BACKLOG: usize = 16;
 
-#[async_trait]
-impl Kubelet for NodeAgent {
-    async fn logs(&self, pod: &Value, options: LogOptions) -> Result<LogStream, Status> {
+impl NodeAgent {
+    /// A pod that a node may run.
+    pub(crate) fn pod(&self, namespace: &str, name: &str) -> Result<Object, Status> {
+        self.machine.store.get(&PODS, namespace, name).ok_or_else(|| Status::not_found(&PODS, name))
+    }
+
+    pub async fn logs(&self, pod: &Value, options: LogOptions) -> Result<LogStream, Status> {
         self.answers(pod, "containerLogs")?;
         let slot = self.slot(pod, &options.container)?;
         let run = run_of(pod, &slot, options.previous)?;
@@ -34,7 +37,7 @@ impl Kubelet for NodeAgent {
         self.machine.runtime.logs(&path, &options).await.map_err(Status::internal)
     }
 
-    async fn exec(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
+    pub async fn exec(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
         self.answers(pod, "exec")?;
         let slot = self.slot(pod, &options.container)?;
         let Some(running) = slot.running() else {
@@ -43,7 +46,9 @@ impl Kubelet for NodeAgent {
         self.machine.runtime.exec(&running.id, &options).await.map_err(Status::internal)
     }
 
-    async fn attach(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
+    /// Attaches to a running container's output, and to its stdin if it has one. Dropping the session leaves the
+    /// container running. Fails if the container has exited.
+    pub async fn attach(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
         self.answers(pod, "attach")?;
         let slot = self.slot(pod, &options.container)?;
         let Some(running) = slot.running() else { return Err(not_attachable(pod, &slot.name)) };
@@ -60,7 +65,8 @@ impl Kubelet for NodeAgent {
         if has_ended { Err(not_attachable(pod, &slot.name)) } else { Ok(listen(log)) }
     }
 
-    async fn port_forward(&self, pod: &Value, port: u16) -> Result<Box<dyn Duplex>, Status> {
+    /// A connection to `port` inside the pod's network namespace.
+    pub async fn port_forward(&self, pod: &Value, port: u16) -> Result<TcpStream, Status> {
         self.answers(pod, "portForward")?;
         let to = SocketAddr::from(([127, 0, 0, 1], port));
         let network = &self.machine.network;
@@ -68,25 +74,19 @@ impl Kubelet for NodeAgent {
             true => network.connect(to).await,
             false => network.connect_from(object::uid(pod), to).await,
         };
-        match connected {
-            Ok(stream) => Ok(Box::new(stream)),
-            Err(error) => {
-                Err(Status::internal(format!("failed to connect to localhost:{port} inside namespace: {error}")))
-            }
-        }
+        let failed = |error| format!("failed to connect to localhost:{port} inside namespace: {error}");
+        connected.map_err(|error| Status::internal(failed(error)))
     }
-}
 
-impl NodeAgent {
-    /// Checks that the pod's kubelet responds. A real API server would time out on one that does not; this returns the
-    /// same error at once.
+    /// Checks that the pod's kubelet responds. All nodes share one network with the API server, so that a request can
+    /// reach a disconnected one; it gets the error of a timeout.
     fn answers(&self, pod: &Value, what: &str) -> Result<(), Status> {
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let Some(node) = node.filter(|node| node.power.phase() != Phase::On) else { return Ok(()) };
         let (namespace, name) = (object::namespace(pod), object::name(pod));
-        let at = SocketAddr::new(node.address, KUBELET_PORT);
+        let at = SocketAddr::new(node.address, server::PORT);
         let text = format!("Get \"https://{at}/{what}/{namespace}/{name}\": dial tcp {at}: i/o timeout");
-        Err(Status::new(500, "", text))
+        Err(Status::internal(text))
     }
 
     /// A container by name; without one, the only or first.

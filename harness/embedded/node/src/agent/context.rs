@@ -7,8 +7,10 @@ use std::sync::Arc;
 
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::recorder::Recorder;
-use embedded_apimachinery::resource::{CONFIG_MAPS, SECRETS, SERVICES};
-use embedded_apimachinery::{Actor, Api, ApiExt};
+use embedded_apimachinery::resource::{
+    CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, SECRETS, SERVICES,
+};
+use embedded_apimachinery::{Api, GroupResource, Store};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio_util::task::TaskTracker;
@@ -25,16 +27,18 @@ use super::worker::Directory;
 use crate::image::Catalogue;
 use crate::runtime::ContainerRuntime;
 
-/// Issues tokens for service accounts: namespace, account, `TokenRequest` spec; the token, or why there is none.
-pub type IssueToken = dyn Fn(&str, &str, &Value) -> Result<String, String> + Send + Sync;
+/// The resources that nodes read.
+pub const WATCHED: [GroupResource; 7] =
+    [PODS, NODES, CONFIG_MAPS, SECRETS, SERVICES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES];
 
 /// The machine that all nodes of the cluster share.
 pub struct Machine {
     pub api: Arc<dyn Api>,
+    /// Has the resources of [`WATCHED`].
+    pub store: Arc<Store>,
     pub runtime: Arc<dyn ContainerRuntime>,
     pub network: Arc<dyn PodNetwork>,
     pub catalogue: Arc<Catalogue>,
-    pub issue_token: Box<IssueToken>,
     /// Pods' files: volumes, logs, termination messages.
     pub directory: PathBuf,
     pub host_paths: HostPaths,
@@ -52,7 +56,6 @@ pub struct Node {
     /// `status.allocatable`.
     pub allocatable: Value,
     pub recorder: Recorder,
-    pub actor: Actor,
     pub power: Power,
     /// Held while `power` is changed.
     pub(super) switching: tokio::sync::Mutex<()>,
@@ -73,7 +76,6 @@ impl Node {
             address,
             allocatable,
             recorder,
-            actor: Actor::system("kubelet"),
             power: Power::default(),
             switching: tokio::sync::Mutex::default(),
             workers: TaskTracker::new(),
@@ -104,23 +106,23 @@ impl Node {
 
 /// Objects of a pod's namespace.
 pub struct NamespaceLookup<'a> {
-    pub api: &'a dyn Api,
+    pub store: &'a Store,
     pub namespace: &'a str,
 }
 
 impl Lookup for NamespaceLookup<'_> {
     fn config_map(&self, name: &str) -> Option<Object> {
-        self.api.find(&CONFIG_MAPS, self.namespace, name)
+        self.store.get(&CONFIG_MAPS, self.namespace, name)
     }
 
     fn secret(&self, name: &str) -> Option<Object> {
-        self.api.find(&SECRETS, self.namespace, name)
+        self.store.get(&SECRETS, self.namespace, name)
     }
 
     fn services(&self) -> Vec<Object> {
-        let (mut services, _) = self.api.list(&SERVICES, Some(self.namespace));
+        let mut services = self.store.list(&SERVICES, Some(self.namespace));
         if self.namespace != "default" {
-            services.extend(self.api.find(&SERVICES, "default", "kubernetes"));
+            services.extend(self.store.get(&SERVICES, "default", "kubernetes"));
         }
         services
     }

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use embedded_apimachinery::delays::{Delay, DelayKind};
+use embedded_apimachinery::object;
 use embedded_apimachinery::resource::SECRETS;
-use embedded_apimachinery::{ApiExt, object};
 use serde_json::Value;
 
 use super::context::Node;
@@ -40,7 +40,7 @@ fn note_pulling(node: &Node, pod: &Value, image: &str, slot: &mut Slot, now: Ins
 /// The contents of a pod's `imagePullSecrets`. Like a kubelet, it goes on without one that is absent or invalid.
 fn pull_secrets(node: &Node, pod: &Value) -> Vec<String> {
     let content = |reference: &Value| {
-        let secret = node.machine.api.find(&SECRETS, object::namespace(pod), object::str_at(reference, "/name"))?;
+        let secret = node.machine.store.get(&SECRETS, object::namespace(pod), object::str_at(reference, "/name"))?;
         let encoded = [".dockerconfigjson", ".dockercfg"].iter().find_map(|key| secret["data"][key].as_str())?;
         String::from_utf8(BASE64.decode(encoded).ok()?).ok()
     };

@@ -115,7 +115,7 @@ fn assemble(
     target: Option<i32>,
     slot: &Slot,
 ) -> Result<ContainerConfig, String> {
-    let lookup = NamespaceLookup { api: node.machine.api.as_ref(), namespace: object::namespace(pod) };
+    let lookup = NamespaceLookup { store: node.machine.store.as_ref(), namespace: object::namespace(pod) };
     let variables = env::resolve(pod, container, &sandbox.facts, &lookup)?;
     let accounts = image.real.as_ref().map_or_else(Accounts::of_machine, |real| real.accounts.clone());
     let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;

@@ -1,20 +1,28 @@
-//! Resource usage of pods and nodes, published as `metrics.k8s.io` for `kubectl top` and autoscalers.
+//! Resource usage of pods and nodes, as the objects of `metrics.k8s.io` for `kubectl top` and autoscalers.
 //!
-//! Rules: kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline. In a real cluster a metrics server
-//! scrapes the nodes; here the nodes write the objects, if their custom resource definitions exist.
+//! Rules: kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::object::{self, ObjectKey};
-use embedded_apimachinery::resource::{CUSTOM_RESOURCE_DEFINITIONS, NODE_METRICS, POD_METRICS, PODS};
-use embedded_apimachinery::{Actor, Api, ApiExt, DeleteOptions, GroupResource, timestamp};
+use embedded_apimachinery::object::ObjectKey;
+use embedded_apimachinery::resource::{NODES, PODS};
+use embedded_apimachinery::timestamp;
 use serde_json::{Value, json};
 
 use super::NodeAgent;
 use super::power::Phase;
 use crate::runtime::Usage;
+
+/// The latest measurement.
+#[derive(Clone, Default)]
+pub struct Measured {
+    /// `PodMetrics` objects.
+    pub pods: Vec<Value>,
+    /// `NodeMetrics` objects.
+    pub nodes: Vec<Value>,
+}
 
 /// `--metric-resolution` of the metrics server.
 const RESOLUTION: Duration = Duration::from_secs(15);
@@ -62,8 +70,12 @@ impl Rate {
 }
 
 impl NodeAgent {
-    /// Measures and publishes, for as long as this runs.
-    pub(super) async fn publish_metrics(&self) {
+    pub fn metrics(&self) -> Measured {
+        self.measured.lock().clone()
+    }
+
+    /// Measures periodically, for as long as this runs.
+    pub(super) async fn measure(&self) {
         let mut samples: HashMap<String, Sample> = HashMap::new();
         let mut ticks = tokio::time::interval(RESOLUTION);
         loop {
@@ -71,22 +83,19 @@ impl NodeAgent {
                 _ = ticks.tick() => {}
                 () = self.measure_now.notified() => {}
             }
-            let definition = POD_METRICS.to_string();
-            if self.machine.api.find(&CUSTOM_RESOURCE_DEFINITIONS, "", &definition).is_some() {
-                samples = self.publish_once(&samples).await;
-            }
+            samples = self.measure_once(&samples).await;
         }
     }
 
-    async fn publish_once(&self, before: &HashMap<String, Sample>) -> HashMap<String, Sample> {
+    async fn measure_once(&self, before: &HashMap<String, Sample>) -> HashMap<String, Sample> {
         let (usage, at) = (self.machine.runtime.usage().await, Utc::now());
         let samples = usage.into_iter().map(|(id, usage)| (id, Sample { usage, at }));
         let samples: HashMap<String, Sample> = samples.collect();
         let on = self.nodes.values().filter(|node| node.power.phase() == Phase::On);
-        let mut nodes: HashMap<String, Rate> = on.map(|node| (node.name.clone(), Rate::default())).collect();
-        let mut published = HashSet::new();
+        let mut nodes: BTreeMap<String, Rate> = on.map(|node| (node.name.clone(), Rate::default())).collect();
+        let mut pods = Vec::new();
         for (key, node, containers) in self.running() {
-            let Some(pod) = self.machine.api.find(&PODS, &key.namespace, &key.name) else { continue };
+            let Some(pod) = self.machine.store.get(&PODS, &key.namespace, &key.name) else { continue };
             let rate = |running: &Running| {
                 let rate = Rate::of(*samples.get(&running.id)?, before.get(&running.id).copied(), running.since)?;
                 let cpu = self.simulated(&pod, &running.name, "cpu").map_or(rate.cpu, |milli| milli * 1_000_000);
@@ -102,25 +111,12 @@ impl NodeAgent {
                 continue;
             }
             let containers = rates.into_iter().map(|(name, rate)| json!({"name": name, "usage": rate.json()}));
-            let labels = pod["metadata"]["labels"].clone();
-            let values = json!({"containers": containers.collect::<Vec<Value>>()});
-            write(self.machine.api.as_ref(), &POD_METRICS, "PodMetrics", &key, labels, values, at);
-            published.insert(key);
+            pods.push(object("PodMetrics", &pod, "containers", containers.collect(), at));
         }
-        self.withdraw(&POD_METRICS, |key| published.contains(key));
-        for (node, rate) in &nodes {
-            let key = ObjectKey::new("", node.as_str());
-            write(
-                self.machine.api.as_ref(),
-                &NODE_METRICS,
-                "NodeMetrics",
-                &key,
-                Value::Null,
-                json!({"usage": rate.json()}),
-                at,
-            );
-        }
-        self.withdraw(&NODE_METRICS, |key| nodes.contains_key(&key.name));
+        let nodes = nodes.into_iter().filter_map(|(name, rate)| {
+            Some(object("NodeMetrics", &*self.machine.store.get(&NODES, "", &name)?, "usage", rate.json(), at))
+        });
+        *self.measured.lock() = Measured { pods, nodes: nodes.collect() };
         samples
     }
 
@@ -138,50 +134,17 @@ impl NodeAgent {
         });
         found.collect()
     }
-
-    /// Deletes the metrics of pods and nodes that are gone.
-    fn withdraw(&self, resource: &GroupResource, stays: impl Fn(&ObjectKey) -> bool) {
-        let api = &self.machine.api;
-        let (known, _) = api.list(resource, None);
-        for gone in known.iter().filter(|object| !stays(&ObjectKey::of(object))) {
-            // It may already be deleted.
-            let (namespace, name) = (object::namespace(gone), object::name(gone));
-            let _ = api.delete(&Actor::system("metrics-server"), resource, namespace, name, &DeleteOptions::now(gone));
-        }
-    }
 }
 
-fn write(
-    api: &dyn Api,
-    resource: &GroupResource,
-    kind: &str,
-    key: &ObjectKey,
-    labels: Value,
-    mut values: Value,
-    at: DateTime<Utc>,
-) {
-    let actor = Actor::system("metrics-server");
-    values["timestamp"] = timestamp::format(at).into();
-    values["window"] = format!("{}s", RESOLUTION.as_secs()).into();
-    let set = |object: &mut Value| {
-        for (field, value) in values.as_object().into_iter().flatten() {
-            object[field] = value.clone();
-        }
-    };
-    let written = api.modify(&actor, resource, &key.namespace, &key.name, "", &mut |object| {
-        set(object);
-        Ok(())
-    });
-    if written.is_err_and(|status| status.is_not_found()) {
-        let mut metadata = json!({"name": key.name});
-        if !labels.is_null() {
-            metadata["labels"] = labels;
-        }
-        let mut object = json!({"apiVersion": "metrics.k8s.io/v1beta1", "kind": kind, "metadata": metadata});
-        set(&mut object);
-        // The pod's namespace may be terminating.
-        let _ = api.create(&actor, resource, &key.namespace, object);
+/// The metrics of a pod or a node, which have its name and labels.
+fn object(kind: &str, of: &Value, field: &str, usage: Value, at: DateTime<Utc>) -> Value {
+    let (of, at) = (&of["metadata"], timestamp::format(at));
+    let mut metadata = json!({"name": of["name"], "creationTimestamp": at});
+    for key in ["namespace", "labels"].into_iter().filter(|key| !of[key].is_null()) {
+        metadata[key] = of[key].clone();
     }
+    json!({"apiVersion": "metrics.k8s.io/v1beta1", "kind": kind, "metadata": metadata, "timestamp": at,
+        "window": format!("{}s", RESOLUTION.as_secs()), field: usage})
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
 //! The kubelet: watches pods, runs them as processes and reports their status.
 //!
 //! - [`worker`]: one task per pod; `sync`: starts it; `stop`: terminates it; `launch`: starts one container
-//! - [`status`]: the pod's status, a pure function; [`slot`]: the state of each container
+//! - [`status`]: the pod's status, a pure function; `reporter`: writes it; [`slot`]: the state of each container
 //! - [`pulls`]: how long image pulls take; [`speed`]: how quickly nodes start pods
-//! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `images`: the parts of a container's configuration
+//! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `tokens`, `images`: the parts of a container's configuration
 //! - `storage`: limits of a pod's files, and the eviction of those that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
 //! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are
 //!   held down
-//! - `metrics`: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
+//! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
 //! - [`context`], [`network`]: the kubelet's dependencies
 
@@ -23,12 +23,13 @@ mod ids;
 mod images;
 mod launch;
 pub mod load;
-mod metrics;
+pub mod metrics;
 mod mounts;
 pub mod network;
 pub mod power;
 pub mod pulls;
 mod references;
+mod reporter;
 mod security;
 pub mod slot;
 pub mod speed;
@@ -37,16 +38,16 @@ mod stop;
 mod storage;
 mod switch;
 mod sync;
+mod tokens;
 pub mod volumes;
 mod worker;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 
+use embedded_apimachinery::Status;
 use embedded_apimachinery::object::{self, Object, ObjectKey};
 use embedded_apimachinery::resource::{CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS};
-use embedded_apimachinery::store::EventType;
-use embedded_apimachinery::{GroupResource, Status};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
@@ -54,6 +55,7 @@ use tokio_util::task::TaskTracker;
 
 use context::{Machine, Node};
 use load::Load;
+use metrics::Measured;
 use power::Phase;
 use references::References;
 use worker::{Directory, Message, Worker};
@@ -68,6 +70,7 @@ pub struct NodeAgent {
     /// Simulated loads, by the ids that callers chose.
     loads: Arc<Mutex<HashMap<String, Load>>>,
     measure_now: Arc<Notify>,
+    measured: Arc<Mutex<Measured>>,
 }
 
 /// A pod that has a worker.
@@ -89,6 +92,7 @@ impl NodeAgent {
             workers: TaskTracker::new(),
             loads: Arc::default(),
             measure_now: Arc::default(),
+            measured: Arc::default(),
         }
     }
 
@@ -98,11 +102,9 @@ impl NodeAgent {
         let follow = async {
             tokio::join!(
                 self.follow_pods(),
-                self.follow_sources(CONFIG_MAPS),
-                self.follow_sources(SECRETS),
-                self.follow_sources(PERSISTENT_VOLUME_CLAIMS),
+                self.follow_sources(),
                 self.follow_nodes(),
-                self.publish_metrics(),
+                self.measure(),
                 self.write_back(),
             );
         };
@@ -154,51 +156,33 @@ impl NodeAgent {
         answer.await.map_err(|_| gone())?
     }
 
-    /// Watches all pods and delivers their changes, for as long as this runs.
+    /// Delivers the changes of all pods, for as long as this runs.
     async fn follow_pods(&self) {
+        let mut watcher = self.machine.store.watch(&[PODS]);
         loop {
-            let (pods, revision) = self.machine.api.list(&PODS, None);
-            let mut listed: Vec<ObjectKey> = Vec::with_capacity(pods.len());
-            let mut uids = HashSet::with_capacity(pods.len());
-            for pod in pods {
-                listed.push(ObjectKey::of(&pod));
-                uids.insert(object::uid(&pod).to_owned());
+            let change = watcher.next().await;
+            if let Some(pod) = change.after {
                 self.deliver(pod);
-            }
-            self.forget(|key| !listed.contains(key));
-            self.machine.attached.note_gone(|uid| !uids.contains(uid));
-            let Ok(mut watcher) = self.machine.api.watch(&PODS, None, revision) else { continue };
-            while let Ok(event) = watcher.next().await {
-                match event.kind {
-                    EventType::Added | EventType::Modified => self.deliver(event.object),
-                    EventType::Deleted => {
-                        let (key, uid) = (ObjectKey::of(&event.object), object::uid(&event.object).to_owned());
-                        self.remove(&key, &uid);
-                        self.machine.attached.note_gone(|gone| gone == uid);
-                    }
-                }
+            } else {
+                let uid = object::uid(change.object());
+                self.remove(&ObjectKey::of(change.object()), uid);
+                self.machine.attached.note_gone(|gone| gone == uid);
             }
         }
     }
 
     /// Notifies pods when an object that their volumes or environments use has changed.
-    async fn follow_sources(&self, resource: GroupResource) {
+    async fn follow_sources(&self) {
+        let mut watcher = self.machine.store.watch(&[CONFIG_MAPS, SECRETS, PERSISTENT_VOLUME_CLAIMS]);
         loop {
-            let (_, revision) = self.machine.api.list(&resource, None);
-            // Changes between two watches are missed, so notify every pod.
-            for entry in self.pods.lock().values() {
+            let change = watcher.next().await;
+            let ObjectKey { namespace, name } = ObjectKey::of(change.object());
+            let reference = (change.resource, name);
+            let concerned = |(key, entry): &(&ObjectKey, &Entry)| {
+                key.namespace == namespace && entry.references.contain(&reference)
+            };
+            for (_, entry) in self.pods.lock().iter().filter(concerned) {
                 let _ = entry.inbox.send(Message::Sources);
-            }
-            let Ok(mut watcher) = self.machine.api.watch(&resource, None, revision) else { continue };
-            while let Ok(event) = watcher.next().await {
-                let namespace = object::namespace(&event.object);
-                let reference = (resource.clone(), object::name(&event.object).to_owned());
-                let concerned = |(key, entry): &(&ObjectKey, &Entry)| {
-                    key.namespace == namespace && entry.references.contain(&reference)
-                };
-                for (_, entry) in self.pods.lock().iter().filter(concerned) {
-                    let _ = entry.inbox.send(Message::Sources);
-                }
             }
         }
     }
@@ -206,14 +190,10 @@ impl NodeAgent {
     /// Wakes pods that wait for a volume when an unready node changes: the volumes of a deleted or out-of-service node
     /// can be attached elsewhere.
     async fn follow_nodes(&self) {
+        let mut watcher = self.machine.store.watch(&[NODES]);
         loop {
-            let (_, revision) = self.machine.api.list(&NODES, None);
-            self.machine.attached.look_again();
-            let Ok(mut watcher) = self.machine.api.watch(&NODES, None, revision) else { continue };
-            while let Ok(event) = watcher.next().await {
-                if matches!(event.kind, EventType::Deleted) || !object::condition_is_true(&event.object, "Ready") {
-                    self.machine.attached.look_again();
-                }
+            if watcher.next().await.after.is_none_or(|node| !object::condition_is_true(&node, "Ready")) {
+                self.machine.attached.look_again();
             }
         }
     }
@@ -265,23 +245,9 @@ impl NodeAgent {
         }
     }
 
-    fn forget(&self, gone: impl Fn(&ObjectKey) -> bool) {
-        self.pods.lock().retain(|key, entry| {
-            let keep = !gone(key);
-            if !keep {
-                let _ = entry.inbox.send(Message::Removed);
-            }
-            keep
-        });
-    }
-
     /// The state of a pod's containers.
     fn directory(&self, pod: &serde_json::Value) -> Result<Directory, Status> {
         let entry = self.pods.lock().get(&ObjectKey::of(pod)).map(|entry| entry.directory.clone());
-        let host = object::str_at(pod, "/spec/nodeName");
-        entry.ok_or_else(|| match host {
-            "" => Status::bad_request(format!("pod {} does not have a host assigned", object::name(pod))),
-            host => Status::not_found(&PODS, object::name(pod)).with_details(serde_json::json!({"node": host})),
-        })
+        entry.ok_or_else(|| Status::not_found(&PODS, object::name(pod)))
     }
 }

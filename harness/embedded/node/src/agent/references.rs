@@ -1,12 +1,18 @@
 //! The ConfigMaps, Secrets and claims that a pod references; changes of other objects do not affect it.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
-use embedded_apimachinery::GroupResource;
+use embedded_apimachinery::claims::claim_names;
 use embedded_apimachinery::object::{list_at, str_at};
 use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, SECRETS};
-use embedded_apimachinery::volume_match::claim_names;
+use embedded_apimachinery::{GroupResource, Store};
 use serde_json::Value;
+
+use super::context::Machine;
+
+/// How long a watch may take to deliver an object that exists.
+const CACHED_WITHIN: Duration = Duration::from_secs(5);
 
 /// Resource and name, in the pod's namespace.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -36,6 +42,18 @@ impl References {
             }
         }
         Self(all)
+    }
+
+    /// Waits until the store has those that exist. Each resource has a watch of its own, so that a pod can be seen before
+    /// an older Secret; if that is optional, the pod would start without it.
+    pub async fn await_cached(&self, machine: &Machine, namespace: &str) {
+        for (resource, name) in &self.0 {
+            let is_cached = |store: &Store| store.get(resource, namespace, name).is_some();
+            if !is_cached(&machine.store) && machine.api.get(resource, namespace, name).await.is_ok() {
+                // It may have been deleted again.
+                let _ = tokio::time::timeout(CACHED_WITHIN, machine.store.until(&[*resource], is_cached)).await;
+            }
+        }
     }
 
     pub fn contain(&self, reference: &(GroupResource, String)) -> bool {

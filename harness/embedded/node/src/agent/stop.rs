@@ -3,8 +3,7 @@
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::object;
-use embedded_apimachinery::resource::PODS;
-use embedded_apimachinery::{DeleteOptions, timestamp};
+use embedded_apimachinery::timestamp;
 use futures::future::join_all;
 
 use super::context::Node;
@@ -212,12 +211,7 @@ impl Worker {
             return Next::Wait;
         }
         self.remove_files();
-        let (namespace, name) = (object::namespace(&self.pod), object::name(&self.pod));
-        let options = DeleteOptions::now(&self.pod);
-        match self.node.machine.api.delete(&self.node.actor, &PODS, namespace, name, &options) {
-            Err(error) if !error.is_not_found() && !error.is_conflict() => tracing::warn!("pod {name}: {error}"),
-            _ => {}
-        }
+        self.reporter.delete();
         Next::Finished
     }
 

@@ -151,7 +151,7 @@ impl NodeAgent {
             // The lock keeps pod changes from being delivered between the list and the last delivery.
             let mut pods = self.pods.lock();
             node.power.switch(Phase::On);
-            let (all, _) = self.machine.api.list(&PODS, None);
+            let all = self.machine.store.list(&PODS, None);
             let here = all.into_iter().filter(|pod| object::str_at(pod, "/spec/nodeName") == node.name);
             here.for_each(|pod| self.deliver_to(&mut pods, pod));
         }

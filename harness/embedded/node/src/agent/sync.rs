@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use embedded_apimachinery::object;
 use embedded_apimachinery::resource::NODES;
-use embedded_apimachinery::{ApiExt, object};
 use serde_json::Value;
 
 use super::backoff;
@@ -14,6 +14,7 @@ use super::images;
 use super::launch::{self, NotStarted, Sandbox};
 use super::network::Attachment;
 use super::power::Phase;
+use super::references::References;
 use super::slot::{self, Role, Slot, State};
 use super::storage;
 use super::volumes::attached::{self, Host, InUse};
@@ -54,7 +55,11 @@ impl Worker {
         if let Err(next) = self.make_sandbox().await {
             return next;
         }
-        let mut wake = deadline;
+        let is_connected = self.node.power.phase() == Phase::On;
+        if is_connected && self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await {
+            self.refresh_volumes();
+        }
+        let mut wake = deadline.into_iter().chain(self.tokens.due_at().filter(|_| is_connected)).min();
         let mut later = |time: Instant| wake = Some(wake.map_or(time, |wake: Instant| wake.min(time)));
         for name in self.due() {
             if !self.node.power.phase().runs() {
@@ -121,7 +126,8 @@ impl Worker {
             return Err(Next::At(self.due_at));
         }
         let uid = object::uid(&self.pod).to_owned();
-        if volumes::await_binding(self.node.machine.api.as_ref(), &self.pod) {
+        References::of(&self.pod).await_cached(&self.node.machine, object::namespace(&self.pod)).await;
+        if volumes::await_binding(self.node.machine.store.as_ref(), &self.pod) {
             self.publish();
             // A change of the claim triggers another sync.
             return Err(Next::Wait);
@@ -131,10 +137,12 @@ impl Worker {
             // Releasing the volume earlier triggers another sync.
             return Err(until.map_or(Next::Wait, Next::At));
         }
+        self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await;
         let mut volumes = Volumes::new(&self.node, &self.pod);
         let facts = NodeFacts { host_ip: self.node.address, pod_ip: None, allocatable: self.node.allocatable.clone() };
-        let mounted =
-            with_sources(self, &facts, |sources, worker| volumes.mount_all(worker.node.machine.api.as_ref(), sources));
+        let mounted = with_sources(self, &facts, |sources, worker| {
+            volumes.mount_all(worker.node.machine.store.as_ref(), sources)
+        });
         if let Err(failure) = mounted {
             for error in volumes.unmount_all() {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
@@ -151,6 +159,7 @@ impl Worker {
             Ok(attachment) => {
                 let facts = NodeFacts { pod_ip: Some(attachment.address), ..facts };
                 let storage = storage::watch(&self.node, &self.pod, &self.outbox);
+                self.address = Some(attachment.address);
                 self.sandbox = Some(Sandbox { attachment, volumes, facts, _storage: storage });
                 self.publish();
                 Ok(())
@@ -166,9 +175,9 @@ impl Worker {
     /// Attaches the pod's exclusive volumes. If one is in use elsewhere, the error is when to retry, if known.
     fn attach_volumes(&self) -> Result<(), Option<Instant>> {
         let machine = &self.node.machine;
-        let api = machine.api.as_ref();
-        let wanted = attached::exclusive(api, &self.pod, &machine.host_paths);
-        let host = |name: &str| Host::of(api.find(&NODES, "", name).as_deref());
+        let store = machine.store.as_ref();
+        let wanted = attached::exclusive(store, &self.pod, &machine.host_paths);
+        let host = |name: &str| Host::of(store.get(&NODES, "", name).as_deref());
         let attached = machine.attached.attach(&self.pod, &wanted, host, Instant::now(), &self.outbox);
         attached.map_err(|InUse { news, until }| {
             if let Some(text) = news {
@@ -392,17 +401,7 @@ fn status_is_final(worker: &Worker) -> bool {
 fn with_sources<T>(worker: &Worker, facts: &NodeFacts, action: impl FnOnce(&Sources<'_>, &Worker) -> T) -> T {
     let pod = worker.pod.as_ref();
     let namespace = object::namespace(pod);
-    let lookup = NamespaceLookup { api: worker.node.machine.api.as_ref(), namespace };
-    let account = object::str_at(pod, "/spec/serviceAccountName");
-    let token = |audience: &str, seconds: i64| {
-        let mut spec = serde_json::json!({
-            "expirationSeconds": seconds,
-            "boundObjectRef": {"kind": "Pod", "apiVersion": "v1", "name": object::name(pod), "uid": object::uid(pod)},
-        });
-        if !audience.is_empty() {
-            spec["audiences"] = serde_json::json!([audience]);
-        }
-        (worker.node.machine.issue_token)(namespace, account, &spec)
-    };
+    let lookup = NamespaceLookup { store: worker.node.machine.store.as_ref(), namespace };
+    let token = |audience: &str, seconds: i64| worker.tokens.get(audience, seconds);
     action(&Sources { pod, facts, lookup: &lookup, token: &token }, worker)
 }

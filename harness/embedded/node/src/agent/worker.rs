@@ -3,16 +3,17 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Utc};
+use embedded_apimachinery::claims::claim_names;
 use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
-use embedded_apimachinery::volume_match::claim_names;
-use embedded_apimachinery::{ApiExt, timestamp};
+use embedded_apimachinery::timestamp;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
@@ -20,9 +21,11 @@ use tokio::task::AbortHandle;
 use super::context::Node;
 use super::launch::{self, Sandbox};
 use super::power::Phase;
+use super::reporter::Reporter;
 use super::slot::{self, Slot, State, Terminated};
 use super::status::{self, PodFacts};
 use super::storage;
+use super::tokens::Tokens;
 use crate::probe::Report;
 use crate::runtime::Exit;
 
@@ -71,6 +74,10 @@ pub struct Worker {
     pub(super) pod: Object,
     pub(super) slots: Vec<Slot>,
     pub(super) sandbox: Option<Sandbox>,
+    /// The pod's address, which it keeps after termination.
+    pub(super) address: Option<IpAddr>,
+    pub(super) tokens: Tokens,
+    pub(super) reporter: Reporter,
     /// When the node will create the sandbox.
     pub(super) due_at: Instant,
     /// Failed attempts to create the sandbox.
@@ -140,6 +147,9 @@ impl Worker {
         }
         Self {
             due_at: Instant::now() + start_delay(&node, &pod),
+            address: object::str_at(&pod, "/status/podIP").parse().ok(),
+            tokens: Tokens::default(),
+            reporter: Reporter::start(node.clone(), pod.clone()),
             node,
             slots,
             pod,
@@ -221,7 +231,7 @@ impl Worker {
     /// Catches up on changes to the pod that were missed while the node was disconnected.
     async fn catch_up(&mut self) {
         self.unheard = false;
-        let now = self.node.machine.api.find(&PODS, object::namespace(&self.pod), object::name(&self.pod));
+        let now = self.node.machine.store.get(&PODS, object::namespace(&self.pod), object::name(&self.pod));
         let now = now.filter(|now| object::uid(now) == object::uid(&self.pod));
         self.take(now.map_or(Message::Removed, Message::Pod)).await;
         self.take(Message::Sources).await;
@@ -233,6 +243,8 @@ impl Worker {
             return;
         }
         match message {
+            // After catching up, older changes may still be in the inbox.
+            Message::Pod(pod) if object::resource_version(&pod) < object::resource_version(&self.pod) => {}
             Message::Pod(pod) => {
                 self.pod = pod;
                 self.add_ephemeral();
@@ -361,10 +373,7 @@ impl Worker {
     pub(super) fn facts(&self) -> PodFacts {
         PodFacts {
             host_ip: self.node.address,
-            pod_ip: self.sandbox.as_ref().map(|s| s.attachment.address).or_else(|| {
-                // The pod IP is kept after termination.
-                object::str_at(&self.pod, "/status/podIP").parse().ok()
-            }),
+            pod_ip: self.address,
             start_time: self.started_at,
             sandbox_ready: self.sandbox.is_some(),
             stopped_for_good: self.settled.is_some(),
@@ -373,30 +382,15 @@ impl Worker {
         }
     }
 
-    /// Writes the status if it changed, and updates the snapshot for logs and exec.
+    /// Reports the status, and updates the snapshot for logs and exec.
     pub(super) fn publish(&mut self) {
         *self.directory.lock() = self.slots.iter().map(|slot| (slot.name.clone(), slot.clone())).collect();
         let status = status::render(&self.pod, &self.slots, &self.facts());
         // A frozen or disconnected node reports nothing until it is back.
         self.status_pending = self.node.power.phase() != Phase::On;
-        if self.removed || self.status_pending || status == self.pod["status"] {
-            return;
-        }
-        self.reported_ready = object::pod_is_ready(&serde_json::json!({"status": status}));
-        let facts = self.facts();
-        let (slots, api) = (&self.slots, &self.node.machine.api);
-        let written = api.modify_status(&self.node.actor, &PODS, &self.pod, &mut |pod| {
-            let status = status::render(pod, slots, &facts);
-            pod["status"] = status;
-        });
-        match written {
-            Ok(()) => {
-                self.pod = api
-                    .find(&PODS, object::namespace(&self.pod), object::name(&self.pod))
-                    .filter(|now| object::uid(now) == object::uid(&self.pod))
-                    .unwrap_or_else(|| self.pod.clone())
-            }
-            Err(error) => tracing::warn!("status of pod {}: {error}", object::name(&self.pod)),
+        if !self.removed && !self.status_pending {
+            self.reported_ready = object::pod_is_ready(&serde_json::json!({"status": status}));
+            self.reporter.report(self.slots.clone(), self.facts());
         }
     }
 }

@@ -64,6 +64,11 @@ pub fn recipes() -> Vec<ImageSpec> {
         cmd: ["envoy", "-c", "/etc/envoy/envoy.yaml"].map(str::to_owned).to_vec(),
         ..tool("envoy", "envoyproxy/envoy:*")
     };
+    let minio = ImageSpec {
+        entrypoint: script("[ \"${1:-}\" = minio ] || set -- minio \"$@\"; exec \"$@\"", "docker-entrypoint.sh"),
+        requires: vec!["minio".into()],
+        ..image(&["minio/minio:*", "quay.io/minio/minio:*"])
+    };
     let exporter = ImageSpec {
         entrypoint: vec!["prometheus-redis-exporter".into()],
         user: "59000:59000".into(),
@@ -73,7 +78,7 @@ pub fn recipes() -> Vec<ImageSpec> {
     };
     let shell = ImageSpec { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
     let monitoring = [prometheus, watching, alertmanager, exporter];
-    [pause, redis, nats, postgres, nginx, traefik, envoy, shell, busybox::recipe()]
+    [pause, redis, nats, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
         .into_iter()
         .chain(monitoring)
         .collect()

@@ -1,7 +1,7 @@
 //! What runs for an image name: a real image, a stand-in of the cluster's configuration, or a packaged program.
 
 use std::collections::{BTreeMap, HashMap};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use embedded_images::{Failure, Image};
 use parking_lot::Mutex;
 use tokio::sync::mpsc::UnboundedSender;
 
-use super::{ImageSpec, builtin, databases, matches, normalise};
+use super::{ImageSpec, RecipeFile, builtin, databases, matches, normalise};
 use crate::programs::is_installed;
 
 /// For how long a failed pull answers further requests. It is less than a kubelet's shortest back-off.
@@ -52,6 +52,18 @@ impl Catalogue {
     #[must_use]
     pub fn pulling(self, cache: PathBuf, service: Option<UnboundedSender<Request>>) -> Self {
         Self { cache, service, ..self }
+    }
+
+    /// Gives recipes those of these programs that they require. `programs` are paths on this machine, by name.
+    #[must_use]
+    pub fn with_programs(mut self, programs: &BTreeMap<String, PathBuf>) -> Self {
+        for recipe in self.own.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
+            for name in recipe.requires.extract_if(.., |name| programs.contains_key(name)) {
+                let container = Path::new("/usr/local/bin").join(&name);
+                recipe.files.push(RecipeFile { host: programs[&name].clone(), container });
+            }
+        }
+        self
     }
 
     /// The names for a node's `status.images`: fully qualified, with `*` for any tag.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use embedded_apimachinery::kubelet::{ExecOptions, ExecOutput, ExecSession};
+use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession};
 use embedded_apimachinery::object::list_at;
 use serde_json::Value;
 

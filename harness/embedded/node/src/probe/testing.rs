@@ -5,9 +5,9 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
 use bytes::Bytes;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};

@@ -12,12 +12,15 @@ use std::time::Duration;
 
 use embedded_apimachinery::object::{condition, condition_is_true, str_at, uid};
 use embedded_apimachinery::resource::{LEASES, NODES};
-use embedded_apimachinery::{Actor, Api, Result, Status, timestamp};
+use embedded_apimachinery::{Api, Object, Result, timestamp};
 use serde_json::Value;
 use tokio::time::{Instant, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
 const LEASE_NAMESPACE: &str = "kube-node-lease";
+
+/// The pause after a failed request.
+const RETRY: Duration = Duration::from_millis(500);
 
 /// Conditions are posted this often when nothing changes.
 const STATUS_PERIOD: Duration = Duration::from_secs(300);
@@ -40,6 +43,8 @@ pub struct NodeSpec {
     pub is_zone: bool,
     /// As in `runc://1.1.5`.
     pub container_runtime: String,
+    /// The version of Kubernetes, as in `v1.34.3`.
+    pub version: String,
     /// The names of images that are here.
     pub images: Vec<String>,
     /// Heartbeat interval: a quarter of the lease duration. A real kubelet's is 10 s.
@@ -49,9 +54,8 @@ pub struct NodeSpec {
 /// Registers the node and keeps it alive until `shutdown`, or until this future is dropped: then heartbeats cease, as
 /// when a machine stops. Running it again brings the node back.
 pub async fn run(api: Arc<dyn Api>, spec: NodeSpec, shutdown: CancellationToken) {
-    let actor = Actor { manager: "kubelet".into(), ..Actor::system(&format!("node:{}", spec.name)) };
     let mut ticks = tokio::time::interval(spec.heartbeat);
-    let node = Registration { actor, api, spec };
+    let node = Registration { api, spec };
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut posted = None;
     loop {
@@ -60,91 +64,75 @@ pub async fn run(api: Arc<dyn Api>, spec: NodeSpec, shutdown: CancellationToken)
             _ = ticks.tick() => {}
         }
         let result = match posted {
-            None => node.register().map(|()| true),
-            Some(at) => node.beat(at),
+            None => node.register().await.map(|()| true),
+            Some(at) => node.beat(at).await,
         };
         match result {
             Ok(true) => posted = Some(Instant::now()),
             Ok(false) => {}
-            // The next beat tries again, as a kubelet does; a cluster's first moments may lack the lease's namespace.
-            Err(status) => tracing::warn!("node {}: {}", node.spec.name, status.message),
+            Err(status) => {
+                tracing::warn!("node {}: {status}", node.spec.name);
+                ticks.reset_after(RETRY);
+            }
         }
     }
 }
 
 struct Registration {
     api: Arc<dyn Api>,
-    actor: Actor,
     spec: NodeSpec,
 }
 
 impl Registration {
-    fn register(&self) -> Result<()> {
-        match self.api.create(&self.actor, &NODES, "", object::node(&self.spec)) {
-            Ok(_) => {}
-            Err(status) if status.is_already_exists() => {
-                self.modify(&NODES, "", "", &mut |node| object::adopt(node, &self.spec))?;
+    async fn register(&self) -> Result<()> {
+        let node = match self.api.create(&NODES, &object::node(&self.spec)).await {
+            Err(status) if status.is_conflict() => {
+                self.api.modify(&NODES, "", self.node().await?, &|node| object::adopt(node, &self.spec)).await?
             }
-            Err(status) => return Err(status),
-        }
-        self.post_status()?;
-        self.renew()
+            created => created?,
+        };
+        self.post_status(node.clone()).await?;
+        self.renew(&node).await
     }
 
     /// Whether the status was posted.
-    fn beat(&self, posted: Instant) -> Result<bool> {
-        self.renew()?;
-        let node = self.api.get(&NODES, "", &self.spec.name)?;
+    async fn beat(&self, posted: Instant) -> Result<bool> {
+        let node = self.node().await?;
+        self.renew(&node).await?;
         // The node was marked not ready: post the status again.
-        let doubted = !condition_is_true(&node, "Ready");
-        if doubted || posted.elapsed() >= STATUS_PERIOD {
-            self.post_status()?;
-            return Ok(true);
+        let is_due = !condition_is_true(&node, "Ready") || posted.elapsed() >= STATUS_PERIOD;
+        if is_due {
+            self.post_status(node).await?;
         }
-        Ok(false)
+        Ok(is_due)
     }
 
-    fn post_status(&self) -> Result<()> {
+    async fn node(&self) -> Result<Object> {
+        self.api.get(&NODES, "", &self.spec.name).await
+    }
+
+    async fn post_status(&self, node: Object) -> Result<()> {
         let fresh = object::status(&self.spec, &host::info());
         let now = timestamp::now();
-        self.modify(&NODES, "", "status", &mut |node| {
+        let post = |node: &mut Value| {
             let conditions = object::conditions(&now, |kind| {
                 let before = condition(node, kind).filter(|before| str_at(before, "/status") == object::healthy(kind));
                 before.map(|before| str_at(before, "/lastTransitionTime").to_owned())
             });
-            let mut status = fresh.clone();
-            status["conditions"] = conditions.into();
-            node["status"] = status;
-        })
-    }
-
-    fn renew(&self) -> Result<()> {
-        let now = timestamp::now_micro();
-        let renewed = self.modify(&LEASES, LEASE_NAMESPACE, "", &mut |lease| {
-            lease["spec"]["renewTime"] = now.clone().into();
-        });
-        match renewed {
-            Err(status) if status.is_not_found() => {
-                let node = self.api.get(&NODES, "", &self.spec.name)?;
-                let lease = object::lease(&self.spec, uid(&node), &now);
-                self.api.create(&self.actor, &LEASES, LEASE_NAMESPACE, lease).map(drop)
-            }
-            other => other,
-        }
-    }
-
-    fn modify(
-        &self,
-        resource: &embedded_apimachinery::GroupResource,
-        namespace: &str,
-        subresource: &str,
-        change: &mut dyn FnMut(&mut Value),
-    ) -> Result<()> {
-        let mut change = |object: &mut Value| -> Result<(), Status> {
-            change(object);
-            Ok(())
+            node["status"] = fresh.clone();
+            node["status"]["conditions"] = conditions.into();
         };
-        self.api.modify(&self.actor, resource, namespace, &self.spec.name, subresource, &mut change).map(drop)
+        self.api.modify(&NODES, "status", node, &post).await.map(drop)
+    }
+
+    async fn renew(&self, node: &Value) -> Result<()> {
+        let fresh = object::lease(&self.spec, uid(node), &timestamp::now_micro());
+        match self.api.get(&LEASES, LEASE_NAMESPACE, &self.spec.name).await {
+            Ok(lease) => self.api.modify(&LEASES, "", lease, &|lease| lease["spec"] = fresh["spec"].clone()).await?,
+            Err(status) if status.is_not_found() => self.api.create(&LEASES, &fresh).await?,
+            Err(status) => return Err(status),
+        };
+        Ok(())
     }
 }
 
@@ -165,6 +153,7 @@ mod tests {
             control_plane: false,
             is_zone: false,
             container_runtime: "runc://1".into(),
+            version: "v1.34.3".into(),
             images: vec!["redis:*".into()],
             heartbeat: Duration::from_secs(10),
         }
@@ -172,7 +161,7 @@ mod tests {
 
     /// Runs the registration for some seconds of test time.
     async fn registered_for(store: &Arc<Store>, spec: NodeSpec, seconds: u64) {
-        let registration = run(Arc::new(store.clone()), spec, CancellationToken::new());
+        let registration = run(store.clone(), spec, CancellationToken::new());
         let _ = tokio::time::timeout(Duration::from_secs(seconds), registration).await;
     }
 
@@ -180,11 +169,11 @@ mod tests {
     async fn a_node_appears_ready_with_a_lease_that_it_owns() {
         let store: Arc<Store> = Arc::default();
         registered_for(&store, spec(), 1).await;
-        let node = store.get(&NODES, "", "node-1").unwrap();
+        let node = Store::get(&store, &NODES, "", "node-1").unwrap();
         assert!(condition_is_true(&node, "Ready"));
         assert_eq!(node["status"]["allocatable"]["memory"], "16Gi");
         assert_eq!(node["spec"]["podCIDR"], "10.244.1.0/24");
-        let lease = store.get(&LEASES, LEASE_NAMESPACE, "node-1").unwrap();
+        let lease = Store::get(&store, &LEASES, LEASE_NAMESPACE, "node-1").unwrap();
         assert_eq!(lease["metadata"]["ownerReferences"][0]["uid"], node["metadata"]["uid"]);
         assert_eq!(lease["spec"]["leaseDurationSeconds"], 40);
     }
@@ -193,13 +182,13 @@ mod tests {
     async fn leases_are_renewed_without_posting_the_status_each_time() {
         let store: Arc<Store> = Arc::default();
         registered_for(&store, spec(), 1).await;
-        let before = store.get(&NODES, "", "node-1").unwrap();
-        let (_, from) = store.list(&LEASES, None);
+        let before = Store::get(&store, &NODES, "", "node-1").unwrap();
+        let mut leases = store.watch(&[LEASES]);
+        leases.drain();
         registered_for(&store, spec(), 35).await;
-        let mut leases = store.watch(&LEASES, None, from).unwrap();
-        let renewals = std::iter::from_fn(|| leases.try_next().unwrap()).count();
+        let renewals = leases.drain().len();
         assert_eq!(renewals, 4, "at once and after 10, 20 and 30 seconds");
-        let after = store.get(&NODES, "", "node-1").unwrap();
+        let after = Store::get(&store, &NODES, "", "node-1").unwrap();
         let transition = |node: &Value| condition(node, "Ready").unwrap()["lastTransitionTime"].clone();
         assert_eq!(transition(&before), transition(&after));
     }
@@ -209,22 +198,18 @@ mod tests {
         let store: Arc<Store> = Arc::default();
         let give_up = async {
             tokio::time::sleep(Duration::from_secs(1)).await;
-            let node = store.update(&NODES, "", "node-1", |node| {
-                let mut node = Value::clone(node);
-                node["status"]["conditions"][3]["status"] = "Unknown".into();
-                Ok(node)
-            });
-            assert!(!condition_is_true(&node.unwrap(), "Ready"));
+            store.edit(&NODES, "", "node-1", |node| node["status"]["conditions"][3]["status"] = "Unknown".into());
+            assert!(!condition_is_true(&Store::get(&store, &NODES, "", "node-1").unwrap(), "Ready"));
         };
         tokio::join!(registered_for(&store, spec(), 11), give_up);
-        assert!(condition_is_true(&store.get(&NODES, "", "node-1").unwrap(), "Ready"));
+        assert!(condition_is_true(&Store::get(&store, &NODES, "", "node-1").unwrap(), "Ready"));
     }
 
     #[tokio::test(start_paused = true)]
     async fn control_planes_are_tainted() {
         let store: Arc<Store> = Arc::default();
         registered_for(&store, NodeSpec { control_plane: true, ..spec() }, 1).await;
-        let node = store.get(&NODES, "", "node-1").unwrap();
+        let node = Store::get(&store, &NODES, "", "node-1").unwrap();
         let taint = &list_at(&node, "/spec/taints")[0];
         assert_eq!((str_at(taint, "/key"), str_at(taint, "/effect")), (object::CONTROL_PLANE, "NoSchedule"));
     }
@@ -233,16 +218,12 @@ mod tests {
     async fn existing_node_keeps_fields_set_by_others() {
         let store: Arc<Store> = Arc::default();
         registered_for(&store, spec(), 1).await;
-        store
-            .update(&NODES, "", "node-1", |node| {
-                let mut node = Value::clone(node);
-                node["spec"]["unschedulable"] = true.into();
-                node["metadata"]["labels"]["rack"] = "a".into();
-                Ok(node)
-            })
-            .unwrap();
+        store.edit(&NODES, "", "node-1", |node| {
+            node["spec"]["unschedulable"] = true.into();
+            node["metadata"]["labels"]["rack"] = "a".into();
+        });
         registered_for(&store, spec(), 1).await;
-        let node = store.get(&NODES, "", "node-1").unwrap();
+        let node = Store::get(&store, &NODES, "", "node-1").unwrap();
         assert_eq!(node["spec"]["unschedulable"], true);
         assert_eq!(node["metadata"]["labels"]["rack"], "a");
     }

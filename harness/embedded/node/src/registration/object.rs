@@ -14,22 +14,12 @@ const ZONE: &str = "topology.kubernetes.io/zone";
 /// syncs.
 const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
 
-/// The Kubernetes that this kubelet behaves like.
-const KUBELET_VERSION: &str = "v1.36.2";
-
 /// Type, status, reason and message of a healthy node's conditions.
 const CONDITIONS: [(&str, &str, &str, &str); 4] = [
     ("MemoryPressure", "False", "KubeletHasSufficientMemory", "kubelet has sufficient memory available"),
     ("DiskPressure", "False", "KubeletHasNoDiskPressure", "kubelet has no disk pressure"),
     ("PIDPressure", "False", "KubeletHasSufficientPID", "kubelet has sufficient PID available"),
     ("Ready", "True", "KubeletReady", "kubelet is posting ready status"),
-];
-
-const FEATURES: [&str; 4] = [
-    "ExtendWebSocketsToKubelet",
-    "InPlacePodLevelResourcesVerticalScaling",
-    "InPlacePodVerticalScalingInitContainers",
-    "RestartAllContainersOnContainerExits",
 ];
 
 /// The Node to create, without its status.
@@ -91,7 +81,7 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
             {"type": "InternalIP", "address": spec.address.to_string()},
             {"type": "Hostname", "address": spec.name},
         ],
-        "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}},
+        "daemonEndpoints": {"kubeletEndpoint": {"Port": crate::server::PORT}},
         "nodeInfo": {
             "machineID": host.machine_id,
             "systemUUID": host.machine_id,
@@ -99,7 +89,7 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
             "kernelVersion": host.kernel,
             "osImage": host.os_image,
             "containerRuntimeVersion": spec.container_runtime,
-            "kubeletVersion": KUBELET_VERSION,
+            "kubeletVersion": spec.version,
             "kubeProxyVersion": "",
             "operatingSystem": "linux",
             "architecture": architecture(),
@@ -107,7 +97,6 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
         "images": spec.images.iter().map(image).collect::<Vec<_>>(),
         "runtimeHandlers": [{"name": "", "features": {"recursiveReadOnlyMounts": false, "userNamespaces": false}}],
         "features": {"supplementalGroupsPolicy": false},
-        "declaredFeatures": FEATURES,
     })
 }
 
@@ -136,6 +125,7 @@ pub fn lease(spec: &NodeSpec, uid: &str, now: &str) -> Value {
         "kind": "Lease",
         "metadata": {
             "name": node,
+            "namespace": super::LEASE_NAMESPACE,
             "ownerReferences": [{"apiVersion": "v1", "kind": "Node", "name": node, "uid": uid}],
         },
         "spec": {"holderIdentity": node, "leaseDurationSeconds": duration, "renewTime": now},

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use crate::runtime::session::{ExecOptions, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecSession, LogOptions, LogStream};
 use tokio::sync::watch;
 
 use super::config::{ContainerConfig, Exit};

@@ -9,8 +9,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use crate::runtime::session::{ExecOutput, ExecSession};
 use bytes::Bytes;
-use embedded_apimachinery::kubelet::{ExecOutput, ExecSession};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};

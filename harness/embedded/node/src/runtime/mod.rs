@@ -1,6 +1,6 @@
 //! Containers under an OCI runtime (`runc`, or `crun` where that is what the host has and can start).
 //!
-//! - [`api`]: the runtime interface that the kubelet uses
+//! - [`api`]: the runtime interface that the kubelet uses; [`session`]: its logs and commands
 //! - [`config`]: a container's configuration, fully resolved by the kubelet
 //! - [`runc`]: containers by a runtime program; every process of a cluster is a child of the cluster's server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
@@ -24,6 +24,7 @@ mod overlay;
 mod renames;
 mod rootfs;
 pub mod runc;
+pub mod session;
 mod socket;
 mod spec;
 mod standstill;

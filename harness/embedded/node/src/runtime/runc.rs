@@ -11,8 +11,8 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use async_trait::async_trait;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecOutput, ExecSession, LogOptions, LogStream};
 use nix::errno::Errno;
 use nix::sys::wait::{WaitStatus, waitpid};
 use nix::unistd::Pid;

@@ -7,9 +7,8 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecSession, LogOptions, LogStream};
 use embedded_apimachinery::resource::{CORE_EVENTS, PODS};
-use embedded_apimachinery::{Actor, Api, DeleteOptions, Object, Store, object};
+use embedded_apimachinery::{Object, Store, object};
 use embedded_node::agent::NodeAgent;
 use embedded_node::agent::context::{Machine, Node};
 use embedded_node::agent::network::{Attachment, PodNetwork};
@@ -19,6 +18,7 @@ use embedded_node::agent::volumes::attached::AttachedVolumes;
 use embedded_node::agent::volumes::host_path::HostPaths;
 use embedded_node::agent::volumes::synced::SyncedFiles;
 use embedded_node::image::Catalogue;
+use embedded_node::runtime::session::{ExecOptions, ExecSession, LogOptions, LogStream};
 use embedded_node::runtime::{ContainerConfig, ContainerRuntime, Exit, RuntimeError, Started};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -191,11 +191,11 @@ impl TestNode {
         let [directory, provisioned, disks] = [(); 3].map(|()| tempfile::tempdir().unwrap());
         let (store, runtime, network) = (Arc::<Store>::default(), Arc::<FakeRuntime>::default(), Arc::default());
         let machine = Arc::new(Machine {
-            api: Arc::new(store.clone()),
+            api: store.clone(),
+            store: store.clone(),
             runtime: runtime.clone(),
             network: Arc::<FakeNetwork>::clone(&network),
             catalogue: Catalogue::new(Vec::new()).into(),
-            issue_token: Box::new(|_, _, _| Ok("token".into())),
             directory: directory.path().to_owned(),
             host_paths: HostPaths::of_nodes(disks.path().to_owned(), [NODE, OTHER_NODE], provisioned.path().to_owned())
                 .unwrap(),
@@ -222,23 +222,20 @@ impl TestNode {
         });
         change(&mut spec);
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": spec});
-        Api::create(&self.store, &Actor::system("test"), &PODS, "ns", pod).unwrap();
+        self.store.add(&PODS, "ns", pod);
     }
 
     /// Asks for the pod's graceful deletion, as the API server notes it.
     pub fn delete(&self, grace: i64) {
-        Api::modify(&self.store, &Actor::system("test"), &PODS, "ns", "p", "", &mut |pod| {
+        self.store.edit(&PODS, "ns", "p", |pod| {
             let ends = chrono::Utc::now() + chrono::Duration::seconds(grace);
             pod["metadata"]["deletionTimestamp"] = embedded_apimachinery::timestamp::format(ends).into();
             pod["metadata"]["deletionGracePeriodSeconds"] = grace.into();
-            Ok(())
-        })
-        .unwrap();
+        });
     }
 
     pub fn force_delete(&self) {
-        let options = DeleteOptions { grace_period: Some(0), ..DeleteOptions::default() };
-        Api::delete(&self.store, &Actor::system("test"), &PODS, "ns", "p", &options).unwrap();
+        self.store.remove(&PODS, &object::ObjectKey::new("ns", "p"));
     }
 
     /// Waits until the pod satisfies `wanted`.
@@ -256,13 +253,13 @@ impl TestNode {
     }
 
     async fn until<T>(&self, name: &str, found: impl Fn(Option<&Object>) -> Option<T>) -> T {
-        let mut watcher = self.store.watch(&PODS, None, self.store.revision()).unwrap();
+        let mut watcher = self.store.watch(&[PODS]);
         let waiting = async {
             loop {
                 if let Some(found) = found(Store::get(&self.store, &PODS, "ns", name).as_ref()) {
                     return found;
                 }
-                watcher.next().await.unwrap();
+                watcher.next().await;
             }
         };
         let waited = tokio::time::timeout(DEADLINE, waiting).await;
@@ -273,20 +270,20 @@ impl TestNode {
 
     /// How often events with this reason were recorded.
     pub fn times(&self, reason: &str) -> i64 {
-        let events = self.store.list(&CORE_EVENTS, None).0;
+        let events = self.store.list(&CORE_EVENTS, None);
         let of_reason = events.iter().filter(|event| event["reason"] == reason);
         of_reason.map(|event| object::int_at(event, "/count").unwrap_or(1)).sum()
     }
 
     /// The message of the first event of this reason, as soon as there is one.
     pub async fn event(&self, reason: &str) -> String {
-        let mut watcher = self.store.watch(&CORE_EVENTS, None, self.store.revision()).unwrap();
+        let mut watcher = self.store.watch(&[CORE_EVENTS]);
         let waiting = async {
             loop {
                 if let Some((_, message)) = self.events().into_iter().find(|(event_reason, _)| event_reason == reason) {
                     return message;
                 }
-                watcher.next().await.unwrap();
+                watcher.next().await;
             }
         };
         tokio::time::timeout(DEADLINE, waiting).await.unwrap_or_else(|_| panic!("no event has the reason {reason}"))
@@ -295,7 +292,7 @@ impl TestNode {
     /// Reasons and messages of the events so far.
     pub fn events(&self) -> Vec<(String, String)> {
         let text = |event: &Object, pointer: &str| object::str_at(event, pointer).to_owned();
-        self.store.list(&CORE_EVENTS, None).0.iter().map(|e| (text(e, "/reason"), text(e, "/message"))).collect()
+        self.store.list(&CORE_EVENTS, None).iter().map(|e| (text(e, "/reason"), text(e, "/message"))).collect()
     }
 }
 

@@ -6,9 +6,9 @@ mod volumes;
 
 use std::time::{Duration, Instant};
 
-use embedded_apimachinery::kubelet::{ExecOptions, Kubelet};
+use embedded_apimachinery::object;
 use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS};
-use embedded_apimachinery::{Actor, Api, object};
+use embedded_node::runtime::session::ExecOptions;
 use serde_json::json;
 
 use fakes::{NODE_ADDRESS, POD_ADDRESS, TestNode, of_container, phase};
@@ -139,13 +139,12 @@ async fn a_dead_container_is_stopped_as_any_other_and_started_again() {
 #[tokio::test]
 async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
     let node = TestNode::start();
-    let actor = Actor::system("test");
     let path = node.provisioned.path().join("volume");
     std::fs::create_dir(&path).unwrap();
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
+    node.store.add(&PERSISTENT_VOLUMES, "", volume);
     let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let socket = json!({"host": "127.0.0.1", "port": server.local_addr().unwrap().port()});
     node.create(&["run"], |spec| {
@@ -205,7 +204,7 @@ async fn a_container_waits_for_what_its_environment_needs() {
     let pod = node.pod(|pod| of_container(pod, "/state/waiting/reason") == "CreateContainerConfigError").await;
     assert_eq!(of_container(&pod, "/state/waiting/message"), "configmap \"conf\" not found");
     let conf = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "conf"}, "data": {"a": "1"}});
-    Api::create(&node.store, &Actor::system("test"), &CONFIG_MAPS, "ns", conf).unwrap();
+    node.store.add(&CONFIG_MAPS, "ns", conf);
     node.pod(object::pod_is_ready).await;
     assert!(node.runtime.configs()[0].env.contains(&("A".into(), "1".into())));
 }
@@ -213,9 +212,8 @@ async fn a_container_waits_for_what_its_environment_needs() {
 #[tokio::test]
 async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
     let node = TestNode::start();
-    let actor = Actor::system("test");
     let claim = json!({"metadata": {"name": "data"}, "spec": {}, "status": {"phase": "Pending"}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     node.create(&["run"], |spec| {
         spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
         spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
@@ -224,17 +222,13 @@ async fn a_pod_waits_without_complaint_until_its_claim_is_bound() {
     let path = node.provisioned.path().join("volume");
     std::fs::create_dir(&path).unwrap();
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
-    Api::modify(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", "data", "", &mut |claim| {
+    node.store.add(&PERSISTENT_VOLUMES, "", volume);
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |claim| {
         claim["spec"]["volumeName"] = "pv".into();
-        Ok(())
-    })
-    .unwrap();
-    Api::modify(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", "data", "status", &mut |claim| {
+    });
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "data", |claim| {
         claim["status"]["phase"] = "Bound".into();
-        Ok(())
-    })
-    .unwrap();
+    });
     node.pod(object::pod_is_ready).await;
     assert!(node.events().iter().all(|(reason, _)| reason != "FailedMount"));
 }
@@ -255,11 +249,9 @@ async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes() {
     node.create(&["run"], |spec| spec["containers"][0]["image"] = "example.invalid/none:1".into());
     node.pod(|pod| of_container(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
     for change in 0..5 {
-        Api::modify(&node.store, &Actor::system("test"), &PODS, "ns", "p", "", &mut |pod| {
+        node.store.edit(&PODS, "ns", "p", |pod| {
             pod["metadata"]["annotations"]["change"] = change.to_string().into();
-            Ok(())
-        })
-        .unwrap();
+        });
     }
     // Changes are taken in order, so these were looked at once the pod is gone.
     node.delete(0);

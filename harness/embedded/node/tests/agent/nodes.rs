@@ -1,7 +1,7 @@
 //! Nodes that are stopped, frozen, disconnected and brought back.
 
+use embedded_apimachinery::object;
 use embedded_apimachinery::resource::PODS;
-use embedded_apimachinery::{Actor, Api, object};
 use serde_json::{Value, json};
 
 use crate::fakes::{NODE, TestNode, of_container, phase};
@@ -12,15 +12,13 @@ fn restarts(pod: &Value) -> Option<i64> {
 
 /// Marks the pod not ready, as the node controller does when heartbeats stop.
 fn mark_unready(node: &TestNode) {
-    Api::modify(&node.store, &Actor::system("test"), &PODS, "ns", "p", "status", &mut |pod| {
+    node.store.edit(&PODS, "ns", "p", |pod| {
         for condition in pod["status"]["conditions"].as_array_mut().unwrap() {
             if condition["type"] == "Ready" {
                 condition["status"] = "False".into();
             }
         }
-        Ok(())
-    })
-    .unwrap();
+    });
 }
 
 #[tokio::test]

@@ -3,10 +3,10 @@
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use embedded_apimachinery::object;
 use embedded_apimachinery::resource::{
     CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, SECRETS,
 };
-use embedded_apimachinery::{Actor, Api, object};
 use embedded_node::runtime::MountKind;
 use serde_json::{Value, json};
 
@@ -15,11 +15,8 @@ use super::fakes::{NODE, OTHER_NODE, TestNode, of_container, phase};
 #[tokio::test]
 async fn configuration_is_read_only_whatever_its_mount_says() {
     let node = TestNode::start();
-    let actor = Actor::system("test");
-    Api::create(&node.store, &actor, &CONFIG_MAPS, "ns", json!({"metadata": {"name": "c"}, "data": {"a": "1"}}))
-        .unwrap();
-    Api::create(&node.store, &actor, &SECRETS, "ns", json!({"metadata": {"name": "s"}, "data": {"a": "MQ=="}}))
-        .unwrap();
+    node.store.add(&CONFIG_MAPS, "ns", json!({"metadata": {"name": "c"}, "data": {"a": "1"}}));
+    node.store.add(&SECRETS, "ns", json!({"metadata": {"name": "s"}, "data": {"a": "MQ=="}}));
     let label = json!({"path": "name", "fieldRef": {"fieldPath": "metadata.name"}});
     let volumes = [
         ("config", json!({"configMap": {"name": "c"}})),
@@ -51,7 +48,6 @@ async fn configuration_is_read_only_whatever_its_mount_says() {
 #[tokio::test]
 async fn fs_group_leaves_host_path_volumes_as_they_are() {
     let node = TestNode::start();
-    let actor = Actor::system("test");
     let path = node.provisioned.path().join("v");
     std::fs::create_dir(&path).unwrap();
     std::fs::write(path.join("file"), "").unwrap();
@@ -59,9 +55,9 @@ async fn fs_group_leaves_host_path_volumes_as_they_are() {
     let look = || ["", "file"].map(|name| std::fs::metadata(path.join(name)).map(|m| (m.gid(), m.mode())).unwrap());
     let before = look();
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
+    node.store.add(&PERSISTENT_VOLUMES, "", volume);
     let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     node.create(&["run"], |spec| {
         spec["securityContext"] = json!({"fsGroup": 2000});
         spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
@@ -73,14 +69,13 @@ async fn fs_group_leaves_host_path_volumes_as_they_are() {
 
 /// Makes claim `data` with a provisioned volume, whose directory is returned.
 fn claim(node: &TestNode, access_mode: &str) -> PathBuf {
-    let actor = Actor::system("test");
     let path = node.provisioned.path().join("v");
     std::fs::create_dir(&path).unwrap();
     let spec = json!({"hostPath": {"path": path}, "accessModes": [access_mode]});
     let volume = json!({"metadata": {"name": "pv"}, "spec": spec});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
+    node.store.add(&PERSISTENT_VOLUMES, "", volume);
     let claim = json!({"metadata": {"name": "data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     path
 }
 
@@ -95,18 +90,17 @@ fn create_like(node: &TestNode, pod: &Value, on: &str) {
     let mut spec = pod["spec"].clone();
     spec["nodeName"] = on.into();
     let second = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "q"}, "spec": spec});
-    Api::create(&node.store, &Actor::system("test"), &PODS, "ns", second).unwrap();
+    node.store.add(&PODS, "ns", second);
 }
 
 #[tokio::test]
 async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
     let node = TestNode::start();
-    let actor = Actor::system("test");
     let path = node.provisioned.path().join("v");
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUMES, "", volume).unwrap();
+    node.store.add(&PERSISTENT_VOLUMES, "", volume);
     let claim = json!({"metadata": {"name": "p-data"}, "spec": {"volumeName": "pv"}, "status": {"phase": "Bound"}});
-    Api::create(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", claim).unwrap();
+    node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
     node.create(&["run"], |spec| {
         mount_claim(spec);
         spec["volumes"] = json!([{"name": "data", "ephemeral": {"volumeClaimTemplate": {}}}]);
@@ -114,11 +108,9 @@ async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_claim() {
     let refusal = node.event("FailedMount").await;
     assert!(refusal.ends_with("PVC ns/p-data was not created for pod ns/p (pod is not owner)"), "{refusal}");
     let pod = node.pod(|_| true).await;
-    Api::modify(&node.store, &actor, &PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", "", &mut |claim| {
+    node.store.edit(&PERSISTENT_VOLUME_CLAIMS, "ns", "p-data", |claim| {
         claim["metadata"]["ownerReferences"] = json!([object::controller_reference_to(&pod)]);
-        Ok(())
-    })
-    .unwrap();
+    });
     node.pod(object::pod_is_ready).await;
     let config = &node.runtime.configs()[0];
     let mount = config.mounts.iter().find(|mount| mount.target == Path::new("/data")).unwrap();
@@ -147,8 +139,7 @@ async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_t
         json!({"metadata": {"name": NODE}, "spec": {"taints": [{"key": taint, "effect": "NoExecute"}]},
             "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
     };
-    let actor = Actor::system("test");
-    Api::create(&node.store, &actor, &NODES, "", dead("node.kubernetes.io/unreachable")).unwrap();
+    node.store.add(&NODES, "", dead("node.kubernetes.io/unreachable"));
     node.create(&["run"], mount_claim);
     let first = node.pod(object::pod_is_ready).await;
     node.agent.stop_node(NODE).await.unwrap();
@@ -156,11 +147,9 @@ async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_t
     create_like(&node, &first, OTHER_NODE);
     let expected = "Multi-Attach error for volume \"pv\" Volume is already used by pod(s) p";
     assert_eq!(node.event("FailedAttachVolume").await, expected);
-    Api::modify(&node.store, &actor, &NODES, "", NODE, "", &mut |node| {
+    node.store.edit(&NODES, "", NODE, |node| {
         node["spec"] = dead("node.kubernetes.io/out-of-service")["spec"].clone();
-        Ok(())
-    })
-    .unwrap();
+    });
     node.force_delete();
     node.pod_named("q", object::pod_is_ready).await;
 }

@@ -11,8 +11,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use binds::a_bound_directory_outlives_its_path_and_its_binding_leaves_it_alone;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecOutput, LogOptions};
 use embedded_node::image::Catalogue;
+use embedded_node::runtime::session::{ExecOptions, ExecOutput, LogOptions};
 use embedded_node::runtime::{
     Capabilities, ContainerConfig, ContainerRuntime, Exit, Interaction, Limits, Mount, MountKind, Processes, Runc,
     RuntimeError, User,

@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::chown;
 use std::sync::Arc;
 
-use embedded_apimachinery::kubelet::LogOptions;
 use embedded_node::agent::volumes::synced::SyncedFiles;
+use embedded_node::runtime::session::LogOptions;
 use embedded_node::runtime::{ContainerConfig, ContainerRuntime, Mount, MountKind};
 use futures::StreamExt;
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use embedded_apimachinery::{Actor, GroupResource, Store};
+use embedded_apimachinery::GroupResource;
 use serde_json::json;
 
 use super::*;
@@ -10,7 +10,7 @@ use super::*;
 fn cluster() -> Arc<Store> {
     let store = Arc::new(Store::default());
     let make = |resource: &GroupResource, ns: &str, object: Value| {
-        Api::create(&store, &Actor::system("test"), resource, ns, object).unwrap();
+        store.add(resource, ns, object);
     };
     make(&NAMESPACES, "", json!({"metadata": {"name": "ns"}}));
     let ports = json!([{"name": "http", "port": 80}, {"name": "dns", "port": 53, "protocol": "UDP"}]);

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::object::{self, list_at, str_at};
-use embedded_apimachinery::{Api, Object};
+use embedded_apimachinery::{Object, Store};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::mpsc;
@@ -197,8 +197,8 @@ fn in_use(volume: &str, users: &[&User]) -> String {
 }
 
 /// The exclusive volumes of a pod. Node directories are not network disks: each node has its own.
-pub(in crate::agent) fn exclusive(api: &dyn Api, pod: &Value, host_paths: &HostPaths) -> Vec<Exclusive> {
-    let volumes = list_at(pod, "/spec/volumes").iter().filter_map(|source| persistent_volume(api, pod, source)?.ok());
+pub(in crate::agent) fn exclusive(store: &Store, pod: &Value, host_paths: &HostPaths) -> Vec<Exclusive> {
+    let volumes = list_at(pod, "/spec/volumes").iter().filter_map(|source| persistent_volume(store, pod, source)?.ok());
     let is_disk = |volume: &Object| host_paths.is_provisioned(Path::new(str_at(volume, "/spec/hostPath/path")));
     let exclusive = |volume: Object| {
         let to_one_pod = is_to_one_pod(list_at(&volume, "/spec/accessModes"))?;

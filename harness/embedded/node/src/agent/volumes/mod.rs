@@ -30,7 +30,7 @@ use std::sync::Arc;
 
 use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
-use embedded_apimachinery::{Api, Object};
+use embedded_apimachinery::{Object, Store};
 use nix::errno::Errno;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
@@ -100,11 +100,11 @@ impl Volumes {
     }
 
     /// Sets up every volume that is not mounted yet.
-    pub fn mount_all(&mut self, api: &dyn Api, sources: &Sources<'_>) -> Result<(), Failure> {
+    pub fn mount_all(&mut self, store: &Store, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
             if !self.mounted.contains_key(name) {
-                let mounted = self.mount_one(name, volume, api, sources).map_err(|why| Failure::of(name, why))?;
+                let mounted = self.mount_one(name, volume, store, sources).map_err(|why| Failure::of(name, why))?;
                 self.mounted.insert(name.to_owned(), mounted);
             }
         }
@@ -116,7 +116,7 @@ impl Volumes {
     pub fn refresh(&mut self, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
-            if !self.mounted.contains_key(name) || holds_token(volume) {
+            if !self.mounted.contains_key(name) {
                 continue;
             }
             if let Some(Ok(payload)) = payload::of_volume(volume, sources) {
@@ -180,7 +180,7 @@ impl Volumes {
         &mut self,
         name: &str,
         volume: &Value,
-        api: &dyn Api,
+        store: &Store,
         sources: &Sources<'_>,
     ) -> Result<Volume, String> {
         if let Some(payload) = payload::of_volume(volume, sources) {
@@ -195,7 +195,7 @@ impl Volumes {
             self.empty_dir(name, spec).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
             self.bind(name, &self.host_paths.open(&self.node, spec)?)?
-        } else if let Some(volume) = claim::persistent_volume(api, sources.pod, volume) {
+        } else if let Some(volume) = claim::persistent_volume(store, sources.pod, volume) {
             let volume = volume?;
             let path = self.persistent(name, &volume)?;
             // A volume that many nodes can use is a network file system, whose server does not lose power.
@@ -315,12 +315,6 @@ fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
         parts.peek().is_some() && parts.all(|part| matches!(part, Component::Normal(_)))
     };
     containers.flat_map(within).filter(is_plain).collect()
-}
-
-/// Whether a volume projects a token. Each read issues a new one, so such volumes are not rewritten when other objects
-/// change.
-fn holds_token(volume: &Value) -> bool {
-    object::list_at(volume, "/projected/sources").iter().any(|source| source.get("serviceAccountToken").is_some())
 }
 
 #[cfg(test)]

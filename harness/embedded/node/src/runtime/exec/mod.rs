@@ -16,9 +16,9 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession};
 use bytes::{Bytes, BytesMut};
 use embedded_apimachinery::Status;
-use embedded_apimachinery::kubelet::{ExecOptions, ExecOutput, ExecSession};
 use nix::fcntl::OFlag;
 use nix::pty::Winsize;
 use tokio::fs::File;

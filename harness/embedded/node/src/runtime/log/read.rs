@@ -5,9 +5,9 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use crate::runtime::session::{LogOptions, LogStream};
 use bytes::Bytes;
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::kubelet::{LogOptions, LogStream};
 use embedded_apimachinery::timestamp;
 use futures::stream;
 use tokio::sync::watch;

@@ -1,0 +1,148 @@
+//! Asks an API server that runs nothing which objects it refuses, by creating them as `kubectl create` would.
+
+use crate::Kubernetes;
+use crate::access::{Access, error_message};
+use crate::apply::{api_for, await_served, resolve};
+use async_trait::async_trait;
+use futures::{StreamExt, TryStreamExt};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use gauntlet_core::lint::Refusals;
+use gauntlet_core::manifests::is_of_kubernetes;
+use kube::discovery::{Discovery, Scope};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// Supplies API servers that validate objects.
+#[async_trait]
+pub trait Validator: Send + Sync {
+    /// What an API server of that version, or of its own choice, says of these objects.
+    async fn refusals(&self, objects: &[Value], version: Option<Kubernetes>) -> Refusals;
+}
+
+/// Kinds that others depend on, in the order in which they are created.
+const FIRST: [&[&str]; 2] =
+    [&["Namespace", "CustomResourceDefinition"], &["PriorityClass", "RuntimeClass", "StorageClass"]];
+
+/// Kinds that are only tried. They would make the server call pods, or refuse objects for lack of a controller or
+/// depending on how soon it has loaded them.
+const TRIED: [&str; 6] = [
+    "APIService",
+    "LimitRange",
+    "MutatingWebhookConfiguration",
+    "ResourceQuota",
+    "ValidatingAdmissionPolicyBinding",
+    "ValidatingWebhookConfiguration",
+];
+
+/// How many requests are sent at once. The server holds each for two seconds if its kind was just defined.
+const AT_ONCE: usize = 64;
+
+/// The objects that the server refuses. Namespaces and RuntimeClasses that they name are assumed to exist. Objects of
+/// undefined custom kinds are skipped, and duplicates are not reported.
+///
+/// # Errors
+/// The server does not answer.
+pub async fn refusals(access: &Access, objects: &[Value]) -> Refusals {
+    let stage = |object: &Value| FIRST.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
+    let (mut refused, mut kinds) = (Vec::new(), discover(access).await?);
+    for current in [Some(0), Some(1), None] {
+        // Services claim ports and addresses, so the same one must be refused each time.
+        let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
+        let (services, others): (Vec<_>, Vec<_>) = due.partition(|(_, object)| object["kind"] == "Service");
+        for (objects, at_once) in [(services, 1), (others, AT_ONCE)] {
+            let mut requests = Vec::new();
+            for (at, object) in objects {
+                let kinds = &kinds;
+                requests.push(async move { Ok::<_, Error>(submit(access, kinds, object).await?.map(|why| (at, why))) });
+            }
+            let answers: Vec<_> = futures::stream::iter(requests).buffered(at_once).try_collect().await?;
+            refused.extend(answers.into_iter().flatten());
+        }
+        if current == Some(0) {
+            kinds = discover(access).await?;
+            for object in assumed(objects) {
+                // An invalid name is reported for the objects that use it.
+                submit(access, &kinds, &object).await?;
+            }
+        }
+    }
+    refused.sort();
+    Ok(refused)
+}
+
+async fn discover(access: &Access) -> Result<Discovery, Error> {
+    access.kinds().await.with_context(|| "cannot discover the API's kinds")
+}
+
+/// The objects that a cluster is expected to have. Manifests that define any RuntimeClass must define all.
+fn assumed(objects: &[Value]) -> Vec<Value> {
+    let named = |pointer| objects.iter().filter_map(|it| it.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
+    let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+    let class = |name| json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"});
+    let has_classes = objects.iter().any(|object| object["kind"] == "RuntimeClass");
+    let classes = named("/spec/runtimeClassName").into_iter().filter(|_| !has_classes).map(class);
+    named("/metadata/namespace").into_iter().map(namespace).chain(classes).collect()
+}
+
+/// The server's reason for refusing an object.
+async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Option<String>, Error> {
+    let [version, kind] = ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
+    let Ok((resource, capabilities)) = resolve(kinds, object) else {
+        let group = version.split_once('/').map_or("", |(group, _)| group);
+        let is_known = is_of_kubernetes(group) || kinds.has_group(group);
+        return Ok(is_known.then(|| format!("no matches for kind \"{kind}\" in version \"{version}\"")));
+    };
+    let is_namespaced = capabilities.scope == Scope::Namespaced;
+    let namespace = object["metadata"]["namespace"].as_str().filter(|name| !name.is_empty()).unwrap_or("default");
+    if is_namespaced && !namespace.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-') {
+        return Ok(Some(format!("invalid namespace \"{namespace}\"")));
+    }
+    let url = api_for(access, &resource, is_namespaced.then_some(namespace), is_namespaced).resource_url().to_owned();
+    if kind == "CustomResourceDefinition" {
+        return define(access, &url, object).await;
+    }
+    match send(access, http::Method::POST, &url, object, TRIED.contains(&kind)).await? {
+        // Pod Security Admission validates and enforces the labels of the built-in namespaces too.
+        Some((409, _)) if kind == "Namespace" => {
+            let url = format!("{url}/{}", object["metadata"]["name"].as_str().unwrap_or_default());
+            Ok(send(access, http::Method::PUT, &url, object, false).await?.map(|(_, message)| message))
+        }
+        refusal => Ok(refusal.filter(|(code, _)| *code != 409).map(|(_, message)| message)),
+    }
+}
+
+/// Tries a definition as it is, and then creates it without its conversion webhook.
+async fn define(access: &Access, url: &str, definition: &Value) -> Result<Option<String>, Error> {
+    let mut refusal = None;
+    let mut plain = definition.clone();
+    if plain["spec"].is_object() && !plain["spec"]["conversion"].is_null() {
+        refusal = send(access, http::Method::POST, url, definition, true).await?;
+        plain["spec"]["conversion"] = Value::Null;
+    }
+    Ok(match send(access, http::Method::POST, url, &plain, false).await?.or(refusal) {
+        Some((409, _)) => None,
+        Some((_, message)) => Some(message),
+        None => await_served(access, definition).await.err(),
+    })
+}
+
+/// The status code and the message if the server refuses the request.
+async fn send(
+    access: &Access,
+    method: http::Method,
+    url: &str,
+    object: &Value,
+    is_dry: bool,
+) -> Result<Option<(u16, String)>, Error> {
+    let doing = || "cannot ask the API server";
+    let uri = format!("{url}?fieldValidation=Strict{}", if is_dry { "&dryRun=All" } else { "" });
+    let request = http::Request::builder().method(method).uri(uri).header("content-type", "application/json");
+    match access.client.request_text(request.body(object.to_string().into_bytes()).with_context(doing)?).await {
+        Ok(_) => Ok(None),
+        Err(kube::Error::Api(status)) if status.code <= 500 && ![401, 429].contains(&status.code) => {
+            Ok(Some((status.code, status.message)))
+        }
+        Err(error) => Err(Error::harness(error_message(&error)).doing(doing())),
+    }
+}

@@ -1,0 +1,112 @@
+//! Custom resources, and the objects that operators create for them.
+
+use super::autoscaler::KEDA;
+use super::{Manifest, is_of_kubernetes, list};
+use serde_json::Value;
+
+/// Groups for routing, scaling, certificates and Secrets. A ScaledJob has its pod template in its manifest.
+const PASSIVE_GROUPS: [&str; 10] = [
+    "autoscaling.k8s.io",
+    "bitnami.com",
+    "cert-manager.io",
+    "external-secrets.io",
+    "gateway.networking.k8s.io",
+    KEDA,
+    "networking.istio.io",
+    "security.istio.io",
+    "traefik.io",
+    "traefik.containo.us",
+];
+const MONITORS: [&str; 4] = ["PodMonitor", "Probe", "PrometheusRule", "ServiceMonitor"];
+
+/// Whether a custom resource is of a well-known kind for which no operator creates pods or Services.
+pub fn is_passive(custom: &Manifest) -> bool {
+    PASSIVE_GROUPS.contains(&custom.group()) || MONITORS.contains(&custom.kind())
+}
+
+/// The custom resources for which an operator may create something. With `only_defined`, only those whose definitions
+/// are among the manifests.
+pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
+    let defines = |definition: &Manifest, custom: &Manifest| {
+        let spec = &definition.object["spec"];
+        definition.kind() == "CustomResourceDefinition"
+            && spec["group"] == custom.group()
+            && spec["names"]["kind"] == custom.kind()
+    };
+    let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|it| defines(it, custom));
+    manifests.iter().filter(|it| !is_of_kubernetes(it.group()) && !is_passive(it)).filter(is_wanted).collect()
+}
+
+fn owners(object: &Value) -> impl Iterator<Item = &Value> {
+    list(&object["metadata"], "ownerReferences")
+}
+
+/// Whether an operator has created a live object: it is in no manifest, and no object of Kubernetes' own kinds owns it.
+/// Not every operator sets owners, so one without any counts if it is in one of the deployment's `namespaces`.
+pub fn is_created(live: &Manifest, manifests: &[Manifest], namespaces: &[&str]) -> bool {
+    let is_custom = |owner: &Value| {
+        let version = owner["apiVersion"].as_str().and_then(|version| version.split_once('/'));
+        version.is_some_and(|(group, _)| !is_of_kubernetes(group))
+    };
+    let is_applied =
+        |it: &Manifest| (it.kind(), it.namespace(), it.name()) == (live.kind(), live.namespace(), live.name());
+    let is_ownerless = owners(&live.object).next().is_none()
+        && namespaces.contains(&live.namespace())
+        && !live.namespace().starts_with("kube-")
+        && !["kubernetes", "kube-root-ca.crt"].contains(&live.name());
+    (is_ownerless || owners(&live.object).any(is_custom)) && !manifests.iter().any(is_applied)
+}
+
+/// Whether a created object belongs to a custom resource: by its owner, or else by its name, since the owner may be
+/// absent or a further resource of the operator.
+pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
+    let is_near = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
+    let is_named = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));
+    let is_it = |owner: &Value| owner["kind"] == custom.kind() && owner["name"] == custom.name();
+    let has_sibling_as_owner = owners(&created.object).any(|owner| owner["kind"] == custom.kind());
+    is_near && (owners(&created.object).any(is_it) || (is_named && !has_sibling_as_owner))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn object(version: &str, kind: &str, name: &str, owner: Option<[&str; 3]>) -> Manifest {
+        let owners: Vec<Value> = owner
+            .iter()
+            .map(|[version, kind, name]| json!({"apiVersion": version, "kind": kind, "name": name}))
+            .collect();
+        let metadata = json!({"name": name, "namespace": "shop", "ownerReferences": owners});
+        Manifest { object: json!({"apiVersion": version, "kind": kind, "metadata": metadata}), file: String::new() }
+    }
+
+    #[test]
+    fn an_operator_has_created_what_no_manifest_and_no_controller_of_kubernetes_has() {
+        let manifests = [object("apps/v1", "Deployment", "operator", None)];
+        for (live, namespaces, expected) in [
+            (object("apps/v1", "Deployment", "operator", None), ["shop"], false),
+            (object("apps/v1", "StatefulSet", "db", Some(["example.com/v1", "Db", "db"])), ["other"], true),
+            (object("apps/v1", "StatefulSet", "db", None), ["shop"], true),
+            (object("apps/v1", "StatefulSet", "db", None), ["other"], false),
+            (object("v1", "Pod", "db-0", Some(["apps/v1", "StatefulSet", "db"])), ["shop"], false),
+            (object("v1", "ConfigMap", "kube-root-ca.crt", None), ["shop"], false),
+        ] {
+            assert_eq!(is_created(&live, &manifests, &namespaces), expected, "{}", live.object);
+        }
+    }
+
+    #[test]
+    fn what_was_created_for_one_resource_does_not_count_for_another() {
+        let custom = object("example.com/v1", "Db", "db", None);
+        for (name, owner, expected) in [
+            ("data", Some(["example.com/v1", "Db", "db"]), true),
+            ("main-db", None, true),
+            ("db-pods", Some(["example.com/v1", "PodSet", "db-pods"]), true),
+            ("db-2", Some(["example.com/v1", "Db", "db-2"]), false),
+            ("dbx", None, false),
+        ] {
+            assert_eq!(is_for(&object("v1", "Service", name, owner), &custom), expected, "{name}");
+        }
+    }
+}

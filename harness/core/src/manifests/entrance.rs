@@ -1,0 +1,150 @@
+//! The way through an ingress controller that a deployment brings itself.
+
+use super::endpoint::Endpoint;
+use super::workload::Workload;
+use super::{Manifest, Manifests, list, rights};
+use crate::expectation::INGRESS_ROUTES;
+use serde_json::Value;
+
+/// The controller through which clients reach an endpoint, for one Ingress.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Entrance {
+    /// The name of the Ingress, which is in the endpoint's namespace.
+    pub ingress: String,
+    /// The namespace and name of the controller's Service.
+    pub service: (String, String),
+}
+
+/// An endpoint for each route that a controller of these objects serves and that leads to one of the `direct` ones.
+/// `is_real` says whether a container runs its own program: a stand-in routes nothing.
+pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value) -> bool) -> Vec<Endpoint> {
+    let manifests = Manifest::rendered(objects);
+    let manifests = Manifests::of(&manifests);
+    let mut found: Vec<Endpoint> = Vec::new();
+    for ingress in manifests.of_kind("Ingress") {
+        let Some((controller, service)) = controller(&manifests, ingress, &is_real) else { continue };
+        let rules = list(&ingress.object["spec"], "rules");
+        for (host, path) in
+            rules.flat_map(|rule| list(&rule["http"], "paths").map(|path| (rule["host"].as_str(), path)))
+        {
+            let is_behind = |it: &&Endpoint| {
+                !it.is_outside()
+                    && it.namespace == ingress.namespace()
+                    && path["backend"]["service"]["name"] == *it.service
+            };
+            let Some(backend) = direct.iter().find(is_behind) else { continue };
+            let (url, is_probed) = url(ingress, host, path, backend, service);
+            let number = found.iter().filter(|it| it.service == backend.service).count() + 1;
+            let name =
+                format!("{}-by-ingress{}", backend.name, if number > 1 { format!("-{number}") } else { String::new() });
+            let service = (service.namespace().to_owned(), service.name().to_owned());
+            found.push(Endpoint {
+                name,
+                url,
+                is_from_contract: is_probed,
+                promise: Some(INGRESS_ROUTES.id.to_owned()),
+                replicas: backend.replicas.min(controller.initial_replicas()),
+                entrance: Some(Entrance { ingress: ingress.name().to_owned(), service }),
+                ..backend.clone()
+            });
+        }
+    }
+    found
+}
+
+/// The workload that may watch Ingresses and has a Service for HTTP, if the class of the Ingress is among the manifests.
+/// Of several, the one whose name resembles that of the class.
+fn controller<'a, 'm>(
+    manifests: &'m Manifests<'a>,
+    ingress: &Manifest,
+    is_real: &impl Fn(&Value) -> bool,
+) -> Option<(&'m Workload<'a>, &'a Manifest)> {
+    let class =
+        manifests.of_kind("IngressClass").find(|class| match ingress.object["spec"]["ingressClassName"].as_str() {
+            Some(name) => class.name() == name,
+            None => class.object["metadata"]["annotations"]["ingressclass.kubernetes.io/is-default-class"] == "true",
+        })?;
+    let watches = |workload: &&Workload<'a>| {
+        let account = workload.spec()["serviceAccountName"].as_str().unwrap_or("default");
+        workload.containers().all(is_real) && rights::may_watch(manifests, (workload.namespace, account), "ingresses")
+    };
+    let candidates = manifests.workloads.iter().filter(watches).filter_map(|workload| {
+        Some((workload, manifests.services(workload).find(|service| port(service, 80).is_some())?))
+    });
+    candidates.min_by_key(|(workload, _)| !workload.name.contains(class.name()))
+}
+
+/// The port of a controller's Service for HTTP (80) or HTTPS (443).
+fn port(service: &Manifest, usual: u64) -> Option<u64> {
+    let names = if usual == 80 { ["web", "http"] } else { ["websecure", "https"] };
+    let mut ports = list(&service.object["spec"], "ports");
+    ports.find(|port| port["port"] == usual || names.iter().any(|name| port["name"] == *name))?["port"].as_u64()
+}
+
+/// The URL of a route, and whether it must succeed: it does if it is the backend's probe and no annotation changes it.
+fn url(
+    ingress: &Manifest,
+    host: Option<&str>,
+    route: &Value,
+    backend: &Endpoint,
+    service: &Manifest,
+) -> (String, bool) {
+    let is_tls = list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|it| it.as_str() == host));
+    let secure = port(service, 443).filter(|_| is_tls).map(|port| ("https", port));
+    let (scheme, port) = secure.unwrap_or(("http", port(service, 80).unwrap_or(80)));
+    let host = host.filter(|host| !host.is_empty()).unwrap_or("*.example").replacen('*', "any", 1);
+    let prefix = route["path"].as_str().unwrap_or("/");
+    let probed = backend.url.strip_prefix("http://").and_then(|rest| rest.find('/').map(|at| &rest[at..]));
+    let is_below = |path: &&str| {
+        *path == prefix
+            || (route["pathType"] != "Exact" && path.starts_with(&format!("{}/", prefix.trim_end_matches('/'))))
+    };
+    let mut annotations = ingress.object["metadata"]["annotations"].as_object().into_iter().flatten();
+    let is_plain = !annotations.any(|(name, _)| name.contains("ingress"));
+    let probed = probed.filter(is_below);
+    (format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)), probed.is_some() && is_plain)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::manifests::endpoint;
+
+    const SHOP: &str = "
+{kind: IngressClass, metadata: {name: edge}}
+---
+{kind: ClusterRole, metadata: {name: edge}, rules: [{resources: [ingresses], verbs: [list, watch]}]}
+---
+{kind: ClusterRoleBinding, metadata: {name: edge}, roleRef: {kind: ClusterRole, name: edge},
+  subjects: [{kind: ServiceAccount, namespace: default, name: edge}]}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: edge}, spec: {template: {metadata: {labels: {app: edge}},
+  spec: {serviceAccountName: edge, containers: [{name: edge, image: edge}]}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: edge}, spec: {selector: {app: edge}, ports: [{name: web, port: 8000}]}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 3, template: {metadata: {labels: {app: web}},
+  spec: {containers: [{name: web, image: web, readinessProbe: {httpGet: {path: /api/ready, port: 80}}}]}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}
+---
+{kind: Ingress, metadata: {name: web}, spec: {ingressClassName: edge, rules: [{host: shop.example, http: {paths: [
+  {path: /api, pathType: Prefix, backend: {service: {name: web}}}]}}]}}";
+
+    #[test]
+    fn requests_go_through_a_real_controller_of_the_class() {
+        for (from, to, expected) in [
+            ("", "", Some(("http://shop.example:8000/api/ready", true))),
+            ("path: /api,", "path: /ap,", Some(("http://shop.example:8000/ap", false))),
+            ("ingressClassName: edge", "ingressClassName: other", None),
+            ("[ingresses]", "[pods]", None),
+            ("image: edge", "image: stand-in", None),
+        ] {
+            let objects = crate::yaml::parse_all("shop", &SHOP.replace(from, to)).unwrap();
+            let found =
+                endpoints(&objects, &endpoint::endpoints(&objects), |container| container["image"] != "stand-in");
+            assert_eq!(found.first().map(|it| (it.url.as_str(), it.is_from_contract)), expected, "{to}");
+            assert!(found.iter().all(|it| it.replicas == 1), "no more than the controller has");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Which nodes have the pods of each workload. Kubernetes' scheduler breaks ties at random, so a rerun cannot repeat
+//! that. Its command carries the earlier placement, and it says where its own differs.
+
+use std::collections::BTreeMap;
+
+/// The nodes of each workload's pods, sorted, by `namespace/name`.
+pub type Placement = BTreeMap<String, Vec<String>>;
+
+/// The character for each worker node in turn. Any other node is `0`.
+const DIGITS: &str = "123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO";
+
+/// The value of `--expect-placement`: for each workload a character for each pod, as in `12.3.123`.
+pub fn encode(placement: &Placement, workers: &[String]) -> String {
+    let digit = |node: &String| workers.iter().zip(DIGITS.chars()).find(|(it, _)| *it == node).map_or('0', |it| it.1);
+    placement.values().map(|nodes| nodes.iter().map(digit).collect::<String>()).collect::<Vec<_>>().join(".")
+}
+
+/// The workloads that were placed otherwise, with their nodes then and now. `None` if `earlier` has other workloads.
+pub fn differences(earlier: &str, now: &Placement, workers: &[String]) -> Option<BTreeMap<String, [Vec<String>; 2]>> {
+    let encoded = encode(now, workers);
+    if earlier.split('.').count() != encoded.split('.').count() {
+        return None;
+    }
+    let node = |digit: char| {
+        DIGITS.find(digit).and_then(|at| workers.get(at)).map_or("another node", String::as_str).to_owned()
+    };
+    let pairs = now.iter().zip(earlier.split('.').zip(encoded.split('.'))).filter(|(_, (then, now))| then != now);
+    Some(
+        pairs
+            .map(|((name, nodes), (then, _))| (name.clone(), [then.chars().map(node).collect(), nodes.clone()]))
+            .collect(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_workloads_on_other_nodes_differ() {
+        let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
+        let workers = names(&["a", "b", "c"]);
+        let now = Placement::from([("ns/db".to_owned(), names(&["c"])), ("ns/web".to_owned(), names(&["a", "b"]))]);
+        assert_eq!(encode(&now, &workers), "3.12");
+        assert_eq!(differences("3.12", &now, &workers), Some([].into()));
+        let moved = ("ns/web".to_owned(), [names(&["a", "c"]), names(&["a", "b"])]);
+        assert_eq!(differences("3.13", &now, &workers), Some([moved].into()));
+        assert_eq!(differences("3", &now, &workers), None);
+    }
+}

@@ -1,0 +1,146 @@
+//! The API server as an ordinary client sees it: requests, and watches that feed a [`Store`].
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::StreamExt;
+use http::Method;
+use kube::api::{ApiResource, DynamicObject};
+use kube::core::GroupVersionKind;
+use kube::runtime::watcher::{self, Event};
+use serde_json::{Value, json};
+use tokio::sync::oneshot;
+
+use crate::object::{self, Object, ObjectKey};
+use crate::resource::SERVICE_ACCOUNTS;
+use crate::{Api, GroupResource, Result, Status, Store};
+
+/// How long a request may take, its webhooks included: they get at most 30 seconds.
+const TIMEOUT: Duration = Duration::from_secs(35);
+
+/// The pause after a watch has failed. The usual growing one would delay the recovery from an outage at random.
+const WATCH_RETRY: Duration = Duration::from_millis(200);
+
+/// A client of one API server. Cheap to clone.
+#[derive(Clone)]
+pub struct Client {
+    kube: kube::Client,
+    /// The field manager of its writes.
+    manager: &'static str,
+}
+
+impl Client {
+    pub fn new(kube: kube::Client, manager: &'static str) -> Self {
+        Self { kube, manager }
+    }
+
+    /// The same connections under the name of another field manager.
+    #[must_use]
+    pub fn named(&self, manager: &'static str) -> Self {
+        Self::new(self.kube.clone(), manager)
+    }
+
+    /// Whether the API server is ready for requests.
+    pub async fn is_ready(&self) -> bool {
+        self.send(Method::GET, "/readyz", None).await.is_ok()
+    }
+
+    /// Keeps a resource in `store` current, for as long as this runs. `listed` is sent after the first list.
+    pub async fn reflect(&self, resource: GroupResource, store: &Store, listed: oneshot::Sender<()>) {
+        let kind = GroupVersionKind::gvk(resource.group, "v1", resource.kind);
+        let served = ApiResource::from_gvk_with_plural(&kind, resource.resource);
+        let api = kube::Api::<DynamicObject>::all_with(self.kube.clone(), &served);
+        let mut events = std::pin::pin!(watcher::watcher(api, watcher::Config::default()));
+        let (mut list, mut listed) = (Vec::new(), Some(listed));
+        // The items of a list have no type.
+        let typed = |object: DynamicObject| {
+            let mut object = json!(object);
+            (object["apiVersion"], object["kind"]) = (json!(served.api_version), json!(served.kind));
+            object
+        };
+        while let Some(event) = events.next().await {
+            match event {
+                Ok(Event::Apply(object)) => drop(store.put(&resource, typed(object))),
+                Ok(Event::Delete(object)) => store.remove(&resource, &ObjectKey::of(&typed(object))),
+                Ok(Event::Init) => list.clear(),
+                Ok(Event::InitApply(object)) => list.push(typed(object)),
+                Ok(Event::InitDone) => {
+                    store.replace(&resource, std::mem::take(&mut list));
+                    listed.take().map(|listed| listed.send(()));
+                }
+                Err(error) => {
+                    tracing::debug!(%resource, %error, "the watch failed");
+                    tokio::time::sleep(WATCH_RETRY).await;
+                }
+            }
+        }
+    }
+
+    async fn send(&self, method: Method, path: &str, body: Option<&Value>) -> Result<String> {
+        let is_write = matches!(method, Method::POST | Method::PUT);
+        let uri = if is_write { format!("{path}?fieldManager={}", self.manager) } else { path.to_owned() };
+        let request = http::Request::builder().method(method).uri(uri).header("content-type", "application/json");
+        let request = request.body(body.map(|body| body.to_string().into_bytes()).unwrap_or_default());
+        match tokio::time::timeout(TIMEOUT, self.kube.request_text(request.map_err(Status::internal)?)).await {
+            Ok(Ok(text)) => Ok(text),
+            Ok(Err(kube::Error::Api(status))) => Err(Status::new(status.code, status.message)),
+            Ok(Err(error)) => Err(Status::new(503, format!("{path}: {error}"))),
+            Err(_) => Err(Status::new(504, format!("{path}: no answer within {} s", TIMEOUT.as_secs()))),
+        }
+    }
+
+    async fn object(&self, method: Method, path: &str, body: Option<&Value>) -> Result<Object> {
+        serde_json::from_str(&self.send(method, path, body).await?).map_err(Status::internal)
+    }
+}
+
+/// The path of a resource, and below it of the `parts` that are not empty.
+fn path(resource: &GroupResource, namespace: &str, parts: &[&str]) -> String {
+    let mut path =
+        if resource.group.is_empty() { "/api/v1".to_owned() } else { format!("/apis/{}/v1", resource.group) };
+    let scope = if namespace.is_empty() { ["", ""] } else { ["namespaces", namespace] };
+    for part in scope.iter().chain([&resource.resource]).chain(parts).filter(|part| !part.is_empty()) {
+        path = path + "/" + part;
+    }
+    path
+}
+
+#[async_trait]
+impl Api for Client {
+    async fn get(&self, resource: &GroupResource, namespace: &str, name: &str) -> Result<Object> {
+        self.object(Method::GET, &path(resource, namespace, &[name]), None).await
+    }
+
+    async fn create(&self, resource: &GroupResource, object: &Value) -> Result<Object> {
+        self.object(Method::POST, &path(resource, object::namespace(object), &[]), Some(object)).await
+    }
+
+    async fn update(&self, resource: &GroupResource, subresource: &str, object: &Value) -> Result<Object> {
+        let path = path(resource, object::namespace(object), &[object::name(object), subresource]);
+        self.object(Method::PUT, &path, Some(object)).await
+    }
+
+    async fn delete(&self, resource: &GroupResource, object: &Value) -> Result<()> {
+        let options = json!({"gracePeriodSeconds": 0, "preconditions": {"uid": object::uid(object)}});
+        let path = path(resource, object::namespace(object), &[object::name(object)]);
+        self.send(Method::DELETE, &path, Some(&options)).await.map(drop)
+    }
+
+    async fn token(&self, namespace: &str, account: &str, spec: Value) -> Result<String> {
+        let path = path(&SERVICE_ACCOUNTS, namespace, &[account, "token"]);
+        let answer = self.object(Method::POST, &path, Some(&json!({"spec": spec}))).await?;
+        Ok(object::str_at(&answer, "/status/token").to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::resource::{LEASES, NODES};
+
+    #[test]
+    fn paths_follow_group_and_scope() {
+        assert_eq!(path(&NODES, "", &["a", "status"]), "/api/v1/nodes/a/status");
+        assert_eq!(path(&LEASES, "ns", &["a", ""]), "/apis/coordination.k8s.io/v1/namespaces/ns/leases/a");
+    }
+}

@@ -1,0 +1,92 @@
+//! The HTTPS server of the nodes. Its only client is the API server, which has checked and authorized each request.
+//!
+//! - `logs`, `exec`, `portforward`: the subresources of pods; `metrics`: the aggregated API `metrics.k8s.io`
+//! - `stream`: the streams of an upgraded connection; `spdy`, `websocket`: the two protocols that carry them
+
+mod exec;
+mod logs;
+mod metrics;
+mod portforward;
+mod spdy;
+mod stream;
+mod websocket;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Query;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::routing::{any, get};
+use embedded_apimachinery::Status;
+use hyper_util::rt::TokioIo;
+use hyper_util::service::TowerToHyperService;
+use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsAcceptor;
+
+use crate::agent::NodeAgent;
+
+/// The port of every kubelet.
+pub const PORT: u16 = 10250;
+
+/// How long a client may take for its TLS handshake.
+const HANDSHAKE: Duration = Duration::from_secs(10);
+
+/// The pause after a connection could not be accepted, probably for lack of file descriptors.
+const ACCEPT_RETRY: Duration = Duration::from_millis(10);
+
+/// Serves for as long as this runs. `tls` must require the API server's client certificate: pods can reach the port.
+pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::ServerConfig>) {
+    let router = Router::new()
+        .route("/containerLogs/{namespace}/{pod}/{container}", get(logs::logs))
+        .route("/exec/{namespace}/{pod}/{container}", any(exec::exec))
+        .route("/attach/{namespace}/{pod}/{container}", any(exec::attach))
+        .route("/portForward/{namespace}/{pod}", any(portforward::forward))
+        .route("/healthz", get(async || "ok"))
+        .merge(metrics::routes())
+        .with_state(agent);
+    loop {
+        match listener.accept().await {
+            Ok((stream, _)) => drop(tokio::spawn(converse(stream, tls.clone().into(), router.clone()))),
+            Err(error) => {
+                tracing::warn!(%error, "a node could not accept a connection");
+                tokio::time::sleep(ACCEPT_RETRY).await;
+            }
+        }
+    }
+}
+
+/// Errors of a connection concern only its client.
+async fn converse(stream: TcpStream, tls: TlsAcceptor, router: Router) {
+    let _ = stream.set_nodelay(true);
+    let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE, tls.accept(stream)).await else { return };
+    let http = hyper::server::conn::http1::Builder::new();
+    let _ = http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).with_upgrades().await;
+}
+
+/// The parameters of a request, of which some repeat.
+type Parameters = Query<Vec<(String, String)>>;
+
+fn values<'a>(Query(parameters): &'a Parameters, name: &'a str) -> impl Iterator<Item = &'a str> {
+    parameters.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
+}
+
+fn is_set(parameters: &Parameters, name: &str) -> bool {
+    values(parameters, name).any(|value| value == "1" || value == "true")
+}
+
+/// An error as plain text, which the API server wraps for its client.
+struct Refusal(Status);
+
+impl From<Status> for Refusal {
+    fn from(status: Status) -> Self {
+        Self(status)
+    }
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        (StatusCode::from_u16(self.0.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), self.0.message).into_response()
+    }
+}

@@ -1,0 +1,77 @@
+//! The command lines of the control plane. Its programs run in one folder, with the files of [`super::pki`].
+//!
+//! Feature gates, admission plugins and timings are upstream's defaults. The rest follows kubeadm.
+
+use std::net::SocketAddr;
+
+use embedded_network::address::SERVICE_CIDR;
+
+use super::pki::API_CLIENT;
+
+/// A Unix socket in the folder, which no pod can reach. etcd wants its name in the form of a host and a port.
+pub(super) const ETCD_SOCKET: &str = "etcd:0";
+
+fn flags(text: &str) -> Vec<String> {
+    text.split_whitespace().map(|flag| format!("--{flag}")).collect()
+}
+
+/// Its data ends with the cluster, so it is never synced. Alone it wins its election at once.
+pub(super) fn etcd() -> Vec<String> {
+    flags(&format!(
+        "data-dir=etcd unsafe-no-fsync heartbeat-interval=10 election-timeout=50 logger=zap log-level=warn
+        listen-client-urls=unix://{ETCD_SOCKET} advertise-client-urls=unix://{ETCD_SOCKET} enable-grpc-gateway=false
+        listen-peer-urls=unix://peer:0 initial-advertise-peer-urls=unix://peer:0 initial-cluster=default=unix://peer:0"
+    ))
+}
+
+fn any_api_server(at: SocketAddr, more: &str) -> Vec<String> {
+    let (address, port) = (at.ip(), at.port());
+    flags(&format!(
+        "etcd-servers=unix://{ETCD_SOCKET} bind-address={address} advertise-address={address} secure-port={port}
+        tls-cert-file=server.crt tls-private-key-file=server.key client-ca-file=ca.crt authorization-mode=Node,RBAC
+        service-account-issuer=https://kubernetes.default.svc.cluster.local service-account-key-file=accounts.pub
+        service-account-signing-key-file=accounts.key service-cluster-ip-range={SERVICE_CIDR} allow-privileged
+        profiling=false {more}"
+    ))
+}
+
+pub(super) fn api_server(at: SocketAddr) -> Vec<String> {
+    any_api_server(
+        at,
+        &format!(
+            "kubelet-preferred-address-types=InternalIP kubelet-certificate-authority=ca.crt
+            kubelet-client-certificate=client.crt kubelet-client-key=client.key
+            proxy-client-cert-file=client.crt proxy-client-key-file=client.key
+            requestheader-client-ca-file=internal-ca.crt requestheader-allowed-names={API_CLIENT}
+            requestheader-username-headers=X-Remote-User requestheader-group-headers=X-Remote-Group
+            requestheader-extra-headers-prefix=X-Remote-Extra-"
+        ),
+    )
+}
+
+/// An API server in the machine's own network, which therefore must call no webhook. No controller creates default
+/// service accounts for it.
+pub(super) fn lone_api_server(at: SocketAddr) -> Vec<String> {
+    any_api_server(
+        at,
+        "permit-port-sharing endpoint-reconciler-type=none anonymous-auth=false watch-cache=false
+        disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ServiceAccount",
+    )
+}
+
+/// It has no rival to elect a leader with. The higher request rate shortens its start, when each controller gets a
+/// service account.
+pub(super) fn controller_manager(node_grace_seconds: Option<u32>) -> Vec<String> {
+    let grace =
+        node_grace_seconds.map(|seconds| format!("node-monitor-grace-period={seconds}s node-monitor-period=1s"));
+    flags(&format!(
+        "kubeconfig=kube-controller-manager.conf secure-port=0 leader-elect=false use-service-account-credentials
+        kube-api-qps=200 kube-api-burst=300 root-ca-file=ca.crt service-account-private-key-file=accounts.key
+        cluster-signing-cert-file=ca.crt cluster-signing-key-file=ca.key flex-volume-plugin-dir=plugins {}",
+        grace.unwrap_or_default()
+    ))
+}
+
+pub(super) fn scheduler() -> Vec<String> {
+    flags("kubeconfig=kube-scheduler.conf secure-port=0 leader-elect=false")
+}

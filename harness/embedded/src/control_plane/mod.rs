@@ -1,0 +1,128 @@
+//! Kubernetes' own control plane: etcd, kube-apiserver, kube-controller-manager and kube-scheduler, as child processes
+//! in the cluster's network namespace.
+//!
+//! - [`flags`]: their command lines; [`pki`]: their certificates; [`program`]: their processes
+//! - [`port`]: the API server's port on this machine; [`outage`]: stopping them for a while
+//! - [`lone`]: an API server without a cluster
+
+mod flags;
+pub mod lone;
+pub(crate) mod outage;
+pub(crate) mod pki;
+pub(crate) mod port;
+mod program;
+
+use std::net::{SocketAddr, SocketAddrV4};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use embedded_apimachinery::client::Client;
+use embedded_network::address::{CONTROL_PLANE, KUBERNETES_SERVICE};
+use embedded_network::netns::NetNs;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tokio::sync::mpsc;
+
+use crate::config::Config;
+use crate::error::{Doing, Error, Result};
+use pki::{ADMINISTRATORS, Pki};
+use program::{Place, Program};
+
+/// Where the API server listens inside the cluster.
+pub(crate) const API: SocketAddr = SocketAddr::V4(SocketAddrV4::new(CONTROL_PLANE, 6443));
+
+/// Names under which the API server is reached, besides its addresses inside the cluster.
+const API_NAMES: [&str; 6] = [
+    "127.0.0.1",
+    "localhost",
+    "kubernetes",
+    "kubernetes.default",
+    "kubernetes.default.svc",
+    "kubernetes.default.svc.cluster.local",
+];
+
+/// The interval between checks whether a program has started. Neither a socket nor `/readyz` can be watched.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The programs of one version of Kubernetes on this machine.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Programs {
+    /// As in `1.34.3`.
+    pub version: String,
+    pub etcd: PathBuf,
+    pub api_server: PathBuf,
+    pub controller_manager: PathBuf,
+    pub scheduler: PathBuf,
+}
+
+/// The control plane of a cluster.
+pub(crate) struct ControlPlane {
+    pub pki: Pki,
+    /// An administrator's client, through the port on this machine.
+    pub client: Client,
+    etcd: Program,
+    api_server: Program,
+    controller_manager: Program,
+    scheduler: Program,
+    folder: PathBuf,
+}
+
+impl ControlPlane {
+    /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program that ends by itself.
+    pub async fn new(config: &Config, network: NetNs, server: &str) -> Result<(Self, mpsc::UnboundedReceiver<Error>)> {
+        let (folder, programs) = (config.paths().control_plane(), &config.kubernetes);
+        std::fs::DirBuilder::new().mode(0o711).create(&folder).doing(|| format!("create {}", folder.display()))?;
+        let addresses = [KUBERNETES_SERVICE, CONTROL_PLANE].map(|address| address.to_string());
+        let pki = Pki::generate(&folder, &[&API_NAMES.map(str::to_owned)[..], &addresses].concat())?;
+        for program in ["kube-controller-manager", "kube-scheduler"] {
+            pki.write_kubeconfig(program, &format!("https://{API}"))?;
+        }
+        let (deaths, died) = mpsc::unbounded_channel();
+        let place = Place { folder: folder.clone(), network: Some(network), deaths };
+        let program = |name, path, flags| Program::new(name, path, flags, &place);
+        let controllers = flags::controller_manager(config.node_grace_seconds);
+        let control_plane = Self {
+            client: client(pki.kubeconfig(&config.id, server, "system:gauntlet:nodes", Some(ADMINISTRATORS))?).await?,
+            etcd: program("etcd", &programs.etcd, flags::etcd()),
+            api_server: program("kube-apiserver", &programs.api_server, flags::api_server(API)),
+            controller_manager: program("kube-controller-manager", &programs.controller_manager, controllers),
+            scheduler: program("kube-scheduler", &programs.scheduler, flags::scheduler()),
+            pki,
+            folder,
+        };
+        Ok((control_plane, died))
+    }
+
+    /// Starts the programs that do not run, and returns once the API server is ready. The caller sets the deadline.
+    pub async fn start(&self) -> Result<()> {
+        start_api(&self.etcd, &self.api_server, &self.folder, &self.client).await?;
+        // Started earlier, they would pause for a second or more after their first failed request.
+        self.controller_manager.start().await?;
+        self.scheduler.start().await
+    }
+}
+
+async fn start_api(etcd: &Program, api_server: &Program, folder: &Path, client: &Client) -> Result<()> {
+    etcd.start().await?;
+    while !folder.join(flags::ETCD_SOCKET).exists() {
+        tokio::time::sleep(CHECK_INTERVAL / 5).await;
+    }
+    api_server.start().await?;
+    while !client.is_ready().await {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+    Ok(())
+}
+
+async fn client(kubeconfig: Value) -> Result<Client> {
+    let what = || "create a client of the API server";
+    // The first call decides, and all choose the same provider.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let kubeconfig = serde_json::from_value(kubeconfig).doing(what)?;
+    let mut config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await.doing(what)?;
+    config.proxy_url = None;
+    let client = kube::Client::try_from(config).doing(what)?;
+    Ok(Client::new(client, "kubelet"))
+}

@@ -1,0 +1,91 @@
+//! One program of the control plane as a process, which can be stopped and started again.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use embedded_network::netns::NetNs;
+use nix::sched::{CloneFlags, setns};
+use nix::sys::signal::Signal;
+use tokio::process::Command;
+use tokio::sync::{Mutex, mpsc};
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+
+use crate::error::{Doing, Error, Result};
+use crate::state::{how_ended, last_words};
+
+/// Where the programs run.
+#[derive(Clone)]
+pub(super) struct Place {
+    pub folder: PathBuf,
+    /// `None` for the network of this process.
+    pub network: Option<NetNs>,
+    /// Takes the error of each program that ends by itself.
+    pub deaths: mpsc::UnboundedSender<Error>,
+}
+
+pub(super) struct Program {
+    name: &'static str,
+    path: PathBuf,
+    flags: Vec<String>,
+    place: Place,
+    running: Mutex<Option<(CancellationToken, JoinHandle<()>)>>,
+}
+
+impl Program {
+    pub fn new(name: &'static str, path: &Path, flags: Vec<String>, place: &Place) -> Self {
+        Self { name, path: path.to_owned(), flags, place: place.clone(), running: Mutex::default() }
+    }
+
+    /// Starts it unless it runs. The kernel kills it when the calling thread ends, so call it on a runtime's own thread.
+    pub async fn start(&self) -> Result<()> {
+        let mut running = self.running.lock().await;
+        if running.is_some() {
+            return Ok(());
+        }
+        let (name, log) = (self.name, self.place.folder.join(format!("{}.log", self.name)));
+        let spawned = File::options().create(true).append(true).open(&log).and_then(|log| self.command(log)?.spawn());
+        let mut child = spawned.doing(|| format!("start {name} from {}", self.path.display()))?;
+        let (stop, deaths) = (CancellationToken::new(), self.place.deaths.clone());
+        let stopped = stop.clone();
+        let watch = tokio::spawn(async move {
+            match stopped.run_until_cancelled(child.wait()).await {
+                // It may have ended at the same moment.
+                None => drop(child.kill().await),
+                Some(status) => {
+                    let how = status.map_or_else(|error| format!("was lost: {error}"), how_ended);
+                    // Without a receiver the cluster is ending anyway.
+                    let _ = deaths.send(Error::Died { what: name.to_owned(), how, last_words: last_words(&log) });
+                }
+            }
+        });
+        *running = Some((stop, watch));
+        Ok(())
+    }
+
+    /// Kills it, and returns once it is gone.
+    pub async fn stop(&self) {
+        if let Some((stop, watch)) = self.running.lock().await.take() {
+            stop.cancel();
+            let _ = watch.await;
+        }
+    }
+
+    #[allow(unsafe_code)]
+    fn command(&self, log: File) -> std::io::Result<Command> {
+        let mut command = Command::new(&self.path);
+        // No proxy and no setting of the user applies. etcd 3.4 refuses to run on Arm without its variable.
+        command.env_clear().envs(cfg!(target_arch = "aarch64").then_some(("ETCD_UNSUPPORTED_ARCH", "arm64")));
+        command.arg0(self.name).args(&self.flags).current_dir(&self.place.folder).kill_on_drop(true);
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+        let network = self.place.network.clone();
+        let prepare = move || {
+            nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?;
+            Ok(network.as_ref().map_or(Ok(()), |network| setns(network.file(), CloneFlags::CLONE_NEWNET))?)
+        };
+        // SAFETY: between fork and exec it makes two system calls, and neither allocates nor locks.
+        unsafe { command.pre_exec(prepare) };
+        Ok(command)
+    }
+}

@@ -1,0 +1,200 @@
+//! The provisioner of persistent volumes, which are directories of the cluster. It creates, expands and deletes them as
+//! an external provisioner does; Kubernetes binds them.
+//!
+//! Rules: kubernetes.io/docs/concepts/storage/dynamic-provisioning.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use embedded_apimachinery::object::{self, annotation, str_at};
+use embedded_apimachinery::pod_resources::quantity;
+use embedded_apimachinery::recorder::Recorder;
+use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES};
+use embedded_apimachinery::{Api, Object, Result, Status, Store};
+use serde_json::{Value, json};
+
+/// The provisioner of classes whose volumes can be used on every node, as network storage can.
+pub const PROVISIONER: &str = "gauntlet.dev/host-path";
+
+/// The provisioner of classes whose volumes stay on the node they were provisioned for. As on K3s they cannot grow.
+pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
+
+/// Kubernetes sets it on a claim once the provisioner is to act.
+const WANTED_FROM: &str = "volume.kubernetes.io/storage-provisioner";
+const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
+
+const REQUEST: &str = "/spec/resources/requests/storage";
+
+/// The pause after a failed step.
+const RETRY: Duration = Duration::from_secs(1);
+
+#[derive(Debug, PartialEq)]
+enum Step {
+    Create {
+        claim: Object,
+        volume: Value,
+    },
+    /// A directory has no size, so only the numbers change.
+    Expand {
+        claim: Object,
+        volume: Object,
+    },
+    Delete(Object),
+}
+
+/// Provisions below `root`, for as long as this runs.
+pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf) {
+    let recorder = Recorder::new(api.clone(), PROVISIONER, "");
+    let mut watcher = store.watch(&[PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES]);
+    loop {
+        watcher.drain();
+        let mut wait = Duration::MAX;
+        for step in plan(&store, &root) {
+            match take(api.as_ref(), &recorder, step).await {
+                // The store was late, and its next change brings another plan.
+                Err(status) if status.is_conflict() || status.is_not_found() => {}
+                Err(status) => {
+                    tracing::warn!(%status, "volumes are not up to date");
+                    wait = RETRY;
+                }
+                Ok(()) => {}
+            }
+        }
+        let _ = tokio::time::timeout(wait, watcher.next()).await;
+    }
+}
+
+fn plan(store: &Store, root: &Path) -> Vec<Step> {
+    let claims = store.list(&PERSISTENT_VOLUME_CLAIMS, None).into_iter().filter(|claim| !object::is_deleting(claim));
+    let released = store.list(&PERSISTENT_VOLUMES, None).into_iter().filter(|volume| is_to_delete(volume, root));
+    claims.filter_map(|claim| for_claim(store, claim, root)).chain(released.map(Step::Delete)).collect()
+}
+
+fn for_claim(store: &Store, claim: Object, root: &Path) -> Option<Step> {
+    let name = format!("pvc-{}", object::uid(&claim));
+    let Some(volume) = store.get(&PERSISTENT_VOLUMES, "", &name) else {
+        let is_wanted = is_own(annotation(&claim, WANTED_FROM)) && str_at(&claim, "/spec/volumeName").is_empty();
+        let class = store.get(&STORAGE_CLASSES, "", str_at(&claim, "/spec/storageClassName")).filter(|_| is_wanted)?;
+        return Some(Step::Create { volume: new_volume(&name, &claim, &class, root), claim });
+    };
+    let size = |pointer| claim.pointer(pointer).and_then(quantity);
+    let has_grown = size("/status/capacity/storage")? < size(REQUEST)?;
+    (has_grown && annotation(&volume, PROVISIONED_BY) == Some(PROVISIONER)).then_some(Step::Expand { claim, volume })
+}
+
+fn is_own(provisioner: Option<&str>) -> bool {
+    matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
+}
+
+fn new_volume(name: &str, claim: &Value, class: &Value, root: &Path) -> Value {
+    let (namespace, of) = (object::namespace(claim), object::name(claim));
+    let mut volume = json!({
+        "apiVersion": "v1", "kind": "PersistentVolume",
+        "metadata": {"name": name, "annotations": {PROVISIONED_BY: class["provisioner"]}},
+        "spec": {
+            "capacity": {"storage": claim.pointer(REQUEST)},
+            "hostPath": {"path": root.join(format!("{name}_{namespace}_{of}")), "type": "DirectoryOrCreate"},
+            "accessModes": claim["spec"]["accessModes"], "volumeMode": claim["spec"]["volumeMode"],
+            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": of,
+                "uid": object::uid(claim)},
+            "persistentVolumeReclaimPolicy": class["reclaimPolicy"], "storageClassName": object::name(class),
+        },
+    });
+    if let Some(node) = annotation(claim, SELECTED_NODE).filter(|_| class["provisioner"] == LOCAL_PROVISIONER) {
+        let here = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
+        volume["spec"]["nodeAffinity"] = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [here]}]}});
+    }
+    volume
+}
+
+fn directory(volume: &Value) -> &Path {
+    Path::new(str_at(volume, "/spec/hostPath/path"))
+}
+
+/// The annotation alone is not trusted: any client can create a volume, and its directory is removed from the host.
+fn is_to_delete(volume: &Value, root: &Path) -> bool {
+    let is_inside = directory(volume).parent() == Some(root) && directory(volume).file_name().is_some();
+    let is_released = volume["status"]["phase"] == "Released" && !object::is_deleting(volume);
+    let is_unwanted = is_released && volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete";
+    is_unwanted && is_inside && is_own(annotation(volume, PROVISIONED_BY))
+}
+
+async fn take(api: &dyn Api, recorder: &Recorder, step: Step) -> Result<()> {
+    match step {
+        Step::Create { claim, volume } => {
+            let path = directory(&volume);
+            let made =
+                fs::create_dir_all(path).and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o777)));
+            let created =
+                async { api.create(&PERSISTENT_VOLUMES, made.map(|()| &volume).map_err(Status::internal)?).await };
+            match created.await {
+                Err(status) if !status.is_conflict() => {
+                    recorder.warning(&claim, "ProvisioningFailed", &status.message);
+                    return Err(status);
+                }
+                created => created?,
+            };
+            let text = format!("Successfully provisioned volume {}", object::name(&volume));
+            recorder.normal(&claim, "ProvisioningSucceeded", text);
+        }
+        Step::Expand { claim, volume } => {
+            let size = json!({"storage": claim.pointer(REQUEST)});
+            api.modify(&PERSISTENT_VOLUMES, "", volume, &|volume| volume["spec"]["capacity"] = size.clone()).await?;
+            let grow = |claim: &mut Value| claim["status"]["capacity"] = size.clone();
+            api.modify(&PERSISTENT_VOLUME_CLAIMS, "status", claim, &grow).await?;
+        }
+        Step::Delete(volume) => {
+            if directory(&volume).exists() {
+                fs::remove_dir_all(directory(&volume)).map_err(Status::internal)?;
+            }
+            api.delete(&PERSISTENT_VOLUMES, &volume).await?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_claim_gets_a_volume_once_kubernetes_asks_for_it_and_a_local_one_stays_on_its_node() {
+        for (provisioner, is_asked, expected) in [
+            (PROVISIONER, false, None),
+            (PROVISIONER, true, Some(false)),
+            (LOCAL_PROVISIONER, true, Some(true)),
+            ("ebs.csi.aws.com", true, None),
+        ] {
+            let store = Store::default();
+            store.add(&STORAGE_CLASSES, "", json!({"metadata": {"name": "fast"}, "provisioner": provisioner}));
+            let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: is_asked.then_some(provisioner)});
+            let claim =
+                json!({"metadata": {"name": "data", "annotations": annotations}, "spec": {"storageClassName": "fast"}});
+            store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", claim);
+            let is_local = match &plan(&store, Path::new("/volumes"))[..] {
+                [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
+                _ => None,
+            };
+            assert_eq!(is_local, expected, "{provisioner} {is_asked}");
+        }
+    }
+
+    #[test]
+    fn only_released_directories_of_this_provisioner_are_deleted() {
+        for (path, phase, policy, expected) in [
+            ("/volumes/a", "Released", "Delete", true),
+            ("/volumes/a", "Bound", "Delete", false),
+            ("/volumes/a", "Released", "Retain", false),
+            ("/volumes/..", "Released", "Delete", false),
+            ("/etc", "Released", "Delete", false),
+        ] {
+            let volume = json!({"metadata": {"annotations": {PROVISIONED_BY: PROVISIONER}}, "status": {"phase": phase},
+                "spec": {"hostPath": {"path": path}, "persistentVolumeReclaimPolicy": policy}});
+            assert_eq!(is_to_delete(&volume, Path::new("/volumes")), expected, "{volume}");
+        }
+    }
+}

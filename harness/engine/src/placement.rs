@@ -1,0 +1,29 @@
+//! Records where a scenario's pods are when it begins, and compares that with the run that is repeated.
+
+use crate::context::ScenarioContext;
+use crate::run::Shared;
+use gauntlet_core::event::Event;
+use gauntlet_core::placement::{self, Placement};
+use gauntlet_core::remark::Remark;
+
+pub(crate) fn record(shared: &Shared, ctx: &ScenarioContext) {
+    let (snapshot, workers) = (ctx.view().snapshot(), ctx.cluster().workers());
+    let placed = ctx.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
+        let pods = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+        let mut nodes: Vec<String> = pods.filter_map(|pod| pod.spec.as_ref()?.node_name.clone()).collect();
+        nodes.sort();
+        (format!("{}/{}", workload.namespace, workload.name), nodes)
+    });
+    let now: Placement = placed.collect();
+    if now.values().all(Vec::is_empty) {
+        return;
+    }
+    shared.placed(&ctx.name, placement::encode(&now, workers));
+    match shared.options.expected_placement.as_ref().map(|earlier| placement::differences(earlier, &now, workers)) {
+        None => {}
+        Some(None) => ctx.note("the placement cannot be compared: the run that is repeated had other workloads"),
+        Some(Some(workloads)) if workloads.is_empty() => ctx.note("the placement is that of the run that is repeated"),
+        Some(Some(workloads)) => ctx.remark(Remark::PlacementDiffers { scenario: ctx.name.clone(), workloads }),
+    }
+    shared.emitter.emit(Event::Placement { scenario: ctx.name.clone(), workloads: now });
+}

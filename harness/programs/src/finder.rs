@@ -1,0 +1,259 @@
+//! Looks for a release: in the folder that the user names, in the cache, on the machine, and then at its sources.
+
+use crate::notice::notice;
+use crate::source::Source;
+use crate::{Release, lock, releases, version};
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::collections::BTreeMap;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Names a folder with programs: in it, or in folders named as those of the cache, such as `kubernetes-1.34.3`.
+const FOLDER_VARIABLE: &str = "GAUNTLET_PROGRAMS";
+
+/// Names the cache, in place of root's or the user's.
+const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
+
+/// Root's cache, which all users read.
+const SYSTEM_CACHE: &str = "/var/cache/gauntlet";
+
+/// Folders that are searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
+const SYSTEM_FOLDERS: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
+
+/// The interval between notices while a source works.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The paths of a release's programs, by name.
+pub type Found = BTreeMap<&'static str, PathBuf>;
+
+/// The places where programs are looked for. The default are those that the environment names.
+pub struct Finder {
+    named: Option<PathBuf>,
+    cache: PathBuf,
+    /// A further cache that is only read.
+    shared: Option<PathBuf>,
+    search_path: Vec<PathBuf>,
+}
+
+impl Default for Finder {
+    fn default() -> Self {
+        let folder = |name| std::path::absolute(std::env::var_os(name)?).ok();
+        let of_user = folder("XDG_CACHE_HOME").or_else(|| Some(folder("HOME")?.join(".cache")));
+        let of_user = of_user.filter(|_| !nix::unistd::geteuid().is_root()).map(|cache| cache.join("gauntlet"));
+        let given = folder(CACHE_VARIABLE);
+        Self {
+            named: folder(FOLDER_VARIABLE),
+            shared: given.is_none().then(|| SYSTEM_CACHE.into()),
+            cache: given.or(of_user).unwrap_or_else(|| SYSTEM_CACHE.into()),
+            search_path: search_path(),
+        }
+    }
+}
+
+impl Finder {
+    /// The release, which is fetched first if that is needed and `no_install` does not forbid it.
+    ///
+    /// # Errors
+    /// It cannot be had. The error says why each source failed, what to download, and where to put it.
+    pub async fn ensure(&self, release: &Release, no_install: bool) -> Result<Found, Error> {
+        if let Some(found) = self.locate(release).await {
+            return Ok(found);
+        }
+        if no_install {
+            return Err(self.lacking(release, &["--no-install forbids to fetch it".to_owned()]));
+        }
+        let _alone = self.lock(release).await.map_err(|error| {
+            self.lacking(release, &[error.message])
+                .hint(format!("or name a cache that can be written in {CACHE_VARIABLE}"))
+        })?;
+        let mut failures = Vec::new();
+        for source in &release.sources {
+            // Another process may have fetched it meanwhile.
+            if self.locate(release).await.is_some() {
+                break;
+            }
+            let failure = match source.unavailable() {
+                Some(why) => Some(why),
+                None => self.fetch(release, source.as_ref()).await.err().map(|error| error.message),
+            };
+            failures.extend(failure.map(|why| format!("from {}: {why}", source.name())));
+        }
+        self.locate(release).await.ok_or_else(|| self.lacking(release, &failures))
+    }
+
+    /// The release, if this machine has it.
+    pub async fn locate(&self, release: &Release) -> Option<Found> {
+        for (folder, is_checked) in self.folders(release) {
+            let found: Found = release.programs.iter().map(|program| (*program, folder.join(program))).collect();
+            if found.values().all(|path| path.is_file()) && (is_checked || is_release(release, &folder).await) {
+                return Some(found);
+            }
+        }
+        None
+    }
+
+    /// The folders that may have a release, and whether the version of what they have was checked before.
+    fn folders(&self, release: &Release) -> Vec<(PathBuf, bool)> {
+        let named = self.named.iter().flat_map(|named| [named.join(release.folder()), named.clone()]);
+        let caches = std::iter::once(&self.cache).chain(&self.shared).map(|cache| (cache.join(release.folder()), true));
+        let of_machine = self.search_path.iter().map(|folder| (folder.clone(), false));
+        named.map(|folder| (folder, false)).chain(caches).chain(of_machine).collect()
+    }
+
+    async fn lock(&self, release: &Release) -> Result<fs::File, Error> {
+        fs::create_dir_all(&self.cache).with_context(|| format!("cannot create {}", self.cache.display()))?;
+        lock::alone(&self.cache.join(format!("{}.lock", release.folder()))).await
+    }
+
+    /// Fills the release's folder in the cache, which exists only once it is complete. The caller holds its lock.
+    async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), Error> {
+        let what = format!("{} {} from {}", release.name, release.version, source.name());
+        notice(format!("fetching {what}; --no-install turns this off"));
+        let (folder, partial) = (self.cache.join(release.folder()), self.cache.join(release.folder() + ".partial"));
+        let doing = || format!("cannot write {}", folder.display());
+        // A process that was killed may have left either.
+        for old in [&folder, &partial].into_iter().filter(|old| old.exists()) {
+            fs::remove_dir_all(old).with_context(doing)?;
+        }
+        fs::create_dir(&partial).with_context(doing)?;
+        let fetched = async {
+            with_progress(&what, &partial, source.fetch(release, &partial)).await?;
+            if self.locate(release).await.is_some() {
+                return Ok(());
+            }
+            for path in release.programs.iter().map(|program| partial.join(program)).chain([partial.clone()]) {
+                let readable = fs::set_permissions(&path, Permissions::from_mode(0o755));
+                readable.with_context(|| format!("it has no {}", path.file_name().unwrap_or_default().display()))?;
+            }
+            if !is_release(release, &partial).await {
+                return Err(Error::harness("its program does not run here, or has another version"));
+            }
+            fs::rename(&partial, &folder).with_context(doing)
+        };
+        let fetched = fetched.await;
+        // The next attempt removes what stays.
+        let _ = fs::remove_dir_all(&partial);
+        fetched
+    }
+
+    fn lacking(&self, release: &Release, failures: &[String]) -> Error {
+        let Release { name, version, programs, sources, .. } = release;
+        let urls: Vec<String> = sources.iter().flat_map(|source| source.urls()).collect();
+        let folder = self.named.as_ref().unwrap_or(&self.cache).join(release.folder());
+        Error::input(format!("this machine lacks {name} {version}:\n  {}", failures.join("\n  ")))
+            .hint(format!("download {}", urls.join(" ")))
+            .hint(format!("put {}, unpacked and executable, into {}", programs.join(", "), folder.display()))
+            .hint(format!("{FOLDER_VARIABLE} names a further folder with programs"))
+    }
+}
+
+/// Whether the programs in a folder run and have the right version. They come together, so the first stands for all.
+async fn is_release(release: &Release, folder: &Path) -> bool {
+    let Some(program) = release.programs.first() else { return false };
+    version::reported(&folder.join(program)).await.is_some_and(|reported| release.is_met_by(&reported))
+}
+
+/// Says from time to time how long `work` has taken, and how much has arrived in `folder`.
+async fn with_progress<T>(what: &str, folder: &Path, work: impl Future<Output = T>) -> T {
+    let (started, mut work) = (Instant::now(), std::pin::pin!(work));
+    loop {
+        if let Ok(done) = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await {
+            return done;
+        }
+        let files = fs::read_dir(folder).into_iter().flatten().flatten().filter_map(|entry| entry.metadata().ok());
+        let megabytes = files.map(|file| file.len()).sum::<u64>() / 1_000_000;
+        let arrived = if megabytes > 0 { format!(", {megabytes} MB") } else { String::new() };
+        notice(format!("still fetching {what}: {} s{arrived}", started.elapsed().as_secs()));
+    }
+}
+
+/// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named folder or the cache.
+pub fn find(name: &str) -> Option<PathBuf> {
+    let folders = match releases::tools().iter().find(|release| release.programs.contains(&name)) {
+        Some(release) => Finder::default().folders(release).into_iter().map(|(folder, _)| folder).collect(),
+        None => search_path(),
+    };
+    folders.into_iter().map(|folder| folder.join(name)).find(|program| program.is_file())
+}
+
+/// A command for the program that [`find`] returns. It cannot be started if there is none.
+pub fn command(name: &str) -> tokio::process::Command {
+    tokio::process::Command::new(find(name).unwrap_or_else(|| name.into()))
+}
+
+/// The folders with this machine's programs, in order. An embedded cluster uses the same ones.
+pub fn search_path() -> Vec<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&path).chain(SYSTEM_FOLDERS.map(PathBuf::from)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::source::makers::tests::serving;
+    use std::sync::atomic::Ordering;
+
+    const PROGRAM: &[u8] = b"#!/bin/sh\necho tool 1.2.3\n";
+
+    fn release(sources: Vec<Box<dyn Source>>) -> Release {
+        Release { name: "tool", version: "1.2.3".to_owned(), programs: &["tool"], oldest: None, sources }
+    }
+
+    fn finder(root: &Path) -> Finder {
+        Finder { named: Some(root.join("named")), cache: root.join("cache"), shared: None, search_path: vec![] }
+    }
+
+    fn archive() -> Vec<u8> {
+        let mut archive = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast()));
+        let mut header = tar::Header::new_gnu();
+        header.set_size(PROGRAM.len() as u64);
+        archive.append_data(&mut header, "tool-1.2.3/tool", PROGRAM).unwrap();
+        archive.into_inner().unwrap().finish().unwrap()
+    }
+
+    /// One test, because a file that is open for writing while another thread starts a process cannot be executed.
+    #[tokio::test]
+    async fn releases_are_fetched_once_and_only_if_they_are_genuine() {
+        for (file, content) in [("tool-linux", PROGRAM.to_vec()), ("tool.tar.gz", archive())] {
+            two_runs_at_once_download_once(file, content).await;
+        }
+        a_wrong_checksum_leaves_nothing_and_says_what_to_download().await;
+        the_named_folder_comes_first_if_it_has_the_version().await;
+    }
+
+    async fn two_runs_at_once_download_once(file: &str, content: Vec<u8>) {
+        let root = tempfile::tempdir().unwrap();
+        let (broken, _) = serving(file, vec![], &content).await;
+        let (makers, downloads) = serving(file, content.clone(), &content).await;
+        let (finder, release) = (finder(root.path()), release(vec![broken, makers]));
+        let (first, second) = tokio::join!(finder.ensure(&release, false), finder.ensure(&release, false));
+        assert_eq!(fs::read(&first.unwrap()["tool"]).unwrap(), PROGRAM);
+        assert_eq!((second.is_ok(), downloads.load(Ordering::Relaxed)), (true, 1));
+    }
+
+    async fn a_wrong_checksum_leaves_nothing_and_says_what_to_download() {
+        let root = tempfile::tempdir().unwrap();
+        let (makers, _) = serving("tool-linux", PROGRAM.to_vec(), b"another program").await;
+        let error = finder(root.path()).ensure(&release(vec![makers]), false).await.unwrap_err();
+        assert!(error.message.contains("from its makers: tool-linux has the SHA-256"), "{error}");
+        assert_eq!(error.hints[0], "download https://makers.example/tool-linux");
+        assert!(error.hints[1].ends_with("named/tool-1.2.3"), "{:?}", error.hints);
+        assert_eq!(fs::read_dir(root.path().join("cache")).unwrap().count(), 1, "only the lock");
+    }
+
+    async fn the_named_folder_comes_first_if_it_has_the_version() {
+        for (version, expected) in [("1.2.3", "named/tool"), ("1.2.4", "cache/tool-1.2.3/tool")] {
+            let root = tempfile::tempdir().unwrap();
+            for path in ["named/tool", "cache/tool-1.2.3/tool"].map(|path| root.path().join(path)) {
+                fs::create_dir_all(path.parent().unwrap()).unwrap();
+                fs::write(&path, format!("#!/bin/sh\necho {version}\n")).unwrap();
+                fs::set_permissions(&path, Permissions::from_mode(0o755)).unwrap();
+            }
+            let found = finder(root.path()).ensure(&release(vec![]), true).await.unwrap();
+            assert_eq!(found["tool"], root.path().join(expected));
+        }
+    }
+}

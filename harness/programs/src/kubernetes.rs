@@ -1,0 +1,74 @@
+//! A version of Kubernetes for embedded clusters.
+
+use std::fmt;
+use std::str::FromStr;
+
+/// Minor versions with their newest patch on conda-forge, the oldest first. Gauntlet has been run on these.
+const PINNED: [(u32, u32); 6] = [(29, 4), (30, 3), (31, 4), (32, 3), (33, 4), (34, 3)];
+
+/// A release of Kubernetes 1. The default is the newest one that Gauntlet is tested with.
+///
+/// It is read from `1.32.3`, or from `1.32`, which means the pinned patch, and patch 0 for newer versions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Kubernetes {
+    minor: u32,
+    patch: u32,
+}
+
+impl Kubernetes {
+    /// The pinned patch of the version that a cluster reports, as in `v1.32.7-eks-4f2`. `None` if it is too old.
+    pub fn nearest(reported: &str) -> Option<Self> {
+        crate::version::numbers(reported).and_then(|(major, minor)| format!("{major}.{minor}").parse().ok())
+    }
+}
+
+impl Default for Kubernetes {
+    fn default() -> Self {
+        let (minor, patch) = PINNED[PINNED.len() - 1];
+        Self { minor, patch }
+    }
+}
+
+impl fmt::Display for Kubernetes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "1.{}.{}", self.minor, self.patch)
+    }
+}
+
+impl FromStr for Kubernetes {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let numbers: Option<Vec<u32>> =
+            text.strip_prefix('v').unwrap_or(text).split('.').map(|it| it.parse().ok()).collect();
+        let (minor, patch) = match numbers.as_deref() {
+            Some(&[1, minor]) => (minor, PINNED.iter().find(|pinned| pinned.0 == minor).map_or(0, |pinned| pinned.1)),
+            Some(&[1, minor, patch]) => (minor, patch),
+            _ => return Err(format!("`{text}` is no version of Kubernetes, such as 1.32 or {}", Self::default())),
+        };
+        if minor < PINNED[0].0 {
+            return Err(format!("Kubernetes {text} is too old: the oldest that Gauntlet runs is 1.{}", PINNED[0].0));
+        }
+        Ok(Self { minor, patch })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_minor_version_gets_its_pinned_patch() {
+        for (text, expected) in [
+            ("1.31", Some("1.31.4")),
+            ("v1.33.2", Some("1.33.2")),
+            ("1.36", Some("1.36.0")),
+            ("1.28", None),
+            ("2.0", None),
+            ("1.32.", None),
+            ("latest", None),
+        ] {
+            assert_eq!(text.parse::<Kubernetes>().ok().map(|it| it.to_string()).as_deref(), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,18 @@
+//! Finds the programs that Gauntlet runs, and fetches those that this machine lacks.
+//!
+//! - [`releases`]: which programs there are, in which versions, and their sources; [`Kubernetes`]: a version of that
+//! - [`Finder`]: the places where they are looked for, and the cache
+//! - [`source`]: Debian, conda-forge, the makers' releases and PyPI
+//! - [`version`]: what programs report; [`notice`]: progress for the user
+
+mod finder;
+mod kubernetes;
+mod lock;
+pub mod notice;
+pub mod releases;
+pub mod source;
+pub mod version;
+
+pub use finder::{Finder, Found, command, find, search_path};
+pub use kubernetes::Kubernetes;
+pub use releases::Release;

@@ -1,0 +1,27 @@
+//! Keeps two processes from installing the same thing at once.
+
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::fs::{File, OpenOptions, TryLockError};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// How long to wait for another installation.
+const TIMEOUT: Duration = Duration::from_secs(1800);
+
+/// The interval between attempts to take the lock, whose release cannot be watched.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Takes the lock at `path`. It is held until the file is dropped or this process ends.
+pub async fn alone(path: &Path) -> Result<File, Error> {
+    let doing = || format!("cannot lock {}", path.display());
+    let file = OpenOptions::new().write(true).create(true).truncate(false).open(path).with_context(doing)?;
+    let until = Instant::now() + TIMEOUT;
+    loop {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::WouldBlock) if Instant::now() < until => tokio::time::sleep(RETRY_INTERVAL).await,
+            Err(error) => return Err(error).with_context(doing),
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Installing Debian packages without starting the services that come with them.
+
+use super::{Source, last_lines};
+use crate::Release;
+use crate::lock::alone;
+use crate::notice::notice;
+use async_trait::async_trait;
+use gauntlet_core::Error;
+use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::error::WithContext;
+use std::fs::{OpenOptions, Permissions};
+use std::io::Write;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use tokio::process::Command;
+
+/// The script that `invoke-rc.d` consults before starting a package's service.
+const POLICY: &str = "/usr/sbin/policy-rc.d";
+
+/// Held while packages are installed: concurrent runs of `apt-get update` fail.
+const LOCK: &str = "/run/lock/gauntlet-apt";
+
+/// How long to wait for another installation.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// The interval between attempts of `apt-get` while another program holds one of its locks.
+const APT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// What apt and dpkg print in the C locale about a held lock. `DPkg::Lock::Timeout` would not cover those of the
+/// package lists and the archives.
+const HELD: [&str; 3] = ["Could not get lock", "is locked by another process", "was locked by another process"];
+
+/// The line that identifies a policy written by Gauntlet.
+const MARK: &str = "# made by gauntlet while it installs packages";
+
+/// A package of Debian. It is installed on the machine, and not in the cache.
+pub struct Debian(pub &'static str);
+
+#[async_trait]
+impl Source for Debian {
+    fn name(&self) -> String {
+        "Debian".to_owned()
+    }
+
+    fn unavailable(&self) -> Option<String> {
+        let can = nix::unistd::geteuid().is_root() && crate::find("apt-get").is_some();
+        (!can).then(|| "it needs root and apt-get".to_owned())
+    }
+
+    async fn fetch(&self, _: &Release, _: &Path) -> Result<(), Error> {
+        install(&[self.0]).await
+    }
+}
+
+/// Installs packages; their services stay off.
+///
+/// # Errors
+/// `apt-get` failed; the error has its last lines.
+pub async fn install(packages: &[&str]) -> Result<(), Error> {
+    let _alone = alone(Path::new(LOCK)).await?;
+    let _policy = Policy::set(Path::new(POLICY))?;
+    apt_get(&["update"]).await?;
+    let options = ["install", "--yes", "--no-install-recommends"];
+    apt_get(&options.iter().chain(packages).copied().collect::<Vec<_>>()).await
+}
+
+async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
+    when_unlocked("apt-get", arguments, LOCK_TIMEOUT).await
+}
+
+/// Runs a program of apt, and again while it fails for a lock that another program holds.
+async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> Result<(), Error> {
+    let command = format!("{program} {}", arguments.join(" "));
+    let (until, mut has_waited) = (Instant::now() + within, false);
+    loop {
+        let output = Command::new(program)
+            .args(arguments)
+            .envs([("DEBIAN_FRONTEND", "noninteractive"), ("LC_ALL", "C")])
+            .kill_on_drop(true)
+            .output()
+            .await
+            .with_context(|| format!("cannot run {command}"))?;
+        if output.status.success() {
+            return Ok(());
+        }
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let held = stderr.lines().find(|line| HELD.iter().any(|words| line.contains(words)));
+        let Some(held) = held.filter(|_| Instant::now() < until) else { return Err(failed(&command, &stderr)) };
+        if !std::mem::replace(&mut has_waited, true) {
+            notice(format!("waiting up to {} for another installation: {held}", HumanDuration(within)));
+        }
+        tokio::time::sleep(APT_RETRY_INTERVAL).await;
+    }
+}
+
+fn failed(command: &str, stderr: &str) -> Error {
+    Error::input(format!("`{command}` failed:\n  {}", last_lines(stderr, 5).join("\n  ")))
+}
+
+/// Keeps services from starting until dropped. An existing policy is left unchanged.
+struct Policy {
+    created: Option<PathBuf>,
+}
+
+impl Policy {
+    fn set(path: &Path) -> Result<Self, Error> {
+        let doing = || format!("cannot write {}", path.display());
+        let mut file = match OpenOptions::new().write(true).create_new(true).open(path) {
+            Ok(file) => file,
+            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => return Ok(Self { created: None }),
+            Err(error) => return Err(error).with_context(doing),
+        };
+        let policy = Self { created: Some(path.to_owned()) };
+        file.write_all(format!("#!/bin/sh\n{MARK}\nexit 101\n").as_bytes()).with_context(doing)?;
+        file.set_permissions(Permissions::from_mode(0o755)).with_context(doing)?;
+        Ok(policy)
+    }
+}
+
+impl Drop for Policy {
+    fn drop(&mut self) {
+        if let Some(path) = &self.created
+            && let Err(error) = std::fs::remove_file(path)
+        {
+            notice(format!("could not remove {}: {error}", path.display()));
+        }
+    }
+}
+
+/// Removes a policy left by a killed run. Returns whether there was one.
+pub fn remove_stale_policy() -> bool {
+    let is_own = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(MARK));
+    is_own && std::fs::remove_file(POLICY).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn services_are_kept_off_only_while_installing() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("policy-rc.d");
+        let policy = Policy::set(&path).unwrap();
+        let status = std::process::Command::new(&path).status().unwrap();
+        assert_eq!(status.code(), Some(101));
+        drop(policy);
+        assert!(!path.exists());
+    }
+
+    #[test]
+    fn an_existing_policy_is_left_alone() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        drop(Policy::set(file.path()).unwrap());
+        assert!(file.path().exists());
+    }
+
+    #[tokio::test]
+    async fn only_a_held_lock_is_waited_for() {
+        let held = "E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)";
+        for (message, within, succeeds) in [
+            (held, LOCK_TIMEOUT, true),
+            (held, Duration::ZERO, false),
+            ("E: Unable to locate package", LOCK_TIMEOUT, false),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let tried = folder.path().join("tried").display().to_string();
+            let fails_once = format!("test -e {tried} && exit; touch {tried}; echo '{message}' >&2; exit 100");
+            let ended = when_unlocked("sh", &["-c", &fails_once], within).await;
+            assert_eq!(ended.is_ok(), succeeds, "{message} {within:?}");
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Packages of conda-forge, through the machine's own client and with its settings for mirrors and proxies.
+
+use super::{Source, run, take};
+use crate::{Release, find};
+use async_trait::async_trait;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::path::{Path, PathBuf};
+
+const CLIENTS: [&str; 3] = ["micromamba", "mamba", "conda"];
+
+/// A package whose programs need none of its dependencies.
+pub struct Conda {
+    specification: String,
+}
+
+impl Conda {
+    pub fn of(package: &str, version: impl std::fmt::Display) -> Box<Self> {
+        Box::new(Self { specification: format!("{package}=={version}") })
+    }
+}
+
+fn client() -> Option<PathBuf> {
+    CLIENTS.into_iter().find_map(find)
+}
+
+#[async_trait]
+impl Source for Conda {
+    fn name(&self) -> String {
+        "conda-forge".to_owned()
+    }
+
+    fn unavailable(&self) -> Option<String> {
+        client().is_none().then(|| format!("none of {} is installed", CLIENTS.join(", ")))
+    }
+
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
+        let scratch = tempfile::tempdir_in(folder).with_context(|| format!("cannot write in {}", folder.display()))?;
+        let prefix = scratch.path().join("prefix");
+        let mut command = tokio::process::Command::new(client().unwrap_or_default());
+        command.args(["create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel", "conda-forge"]);
+        run(command.arg("--prefix").arg(&prefix).arg(&self.specification)).await?;
+        release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), folder))
+    }
+}

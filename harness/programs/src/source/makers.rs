@@ -1,0 +1,167 @@
+//! The releases of a program's own makers, each checked against the checksum that they publish beside it.
+
+use super::Source;
+use crate::Release;
+use async_trait::async_trait;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use sha2::{Digest, Sha256};
+use std::fs::File;
+use std::io::{Seek, Write};
+use std::path::Path;
+use std::time::Duration;
+
+/// `never` turns these downloads off. Any other value is the URL of a mirror, which has each file at `/HOST/PATH`.
+pub const VARIABLE: &str = "GAUNTLET_DOWNLOADS";
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// How long a server may stay silent.
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A `.tar.gz` with all programs of a release, or one file for each program in their order.
+pub struct Makers {
+    downloads: Vec<Download>,
+    /// The value of [`VARIABLE`].
+    mirror: Option<String>,
+}
+
+pub struct Download {
+    pub url: String,
+    /// The URL of its SHA-256: alone, or in a list as `sha256sum` prints it.
+    pub checksums: String,
+}
+
+impl Makers {
+    pub fn of(downloads: impl IntoIterator<Item = Download>) -> Box<Self> {
+        let mirror = std::env::var(VARIABLE).ok().filter(|value| !value.is_empty());
+        Box::new(Self { downloads: downloads.into_iter().collect(), mirror })
+    }
+
+    async fn get(&self, url: &str) -> Result<reqwest::Response, Error> {
+        let mirrored = |mirror: &str| url.replacen("https:/", mirror.trim_end_matches('/'), 1);
+        // Another part of the program may have chosen the provider already.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let client = reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build();
+        let request =
+            client.map_err(|error| failed(url, error))?.get(self.mirror.as_deref().map_or(url.into(), mirrored));
+        request.send().await.and_then(reqwest::Response::error_for_status).map_err(|error| failed(url, error))
+    }
+
+    /// Writes a download to `file`, and checks it.
+    async fn download(&self, Download { url, checksums }: &Download, file: &mut File) -> Result<(), Error> {
+        let name = url.rsplit('/').next().unwrap_or_default();
+        let published = self.get(checksums).await?.text().await.map_err(|error| failed(checksums, error))?;
+        let expected = checksum(&published, name);
+        let expected = expected.ok_or_else(|| Error::harness(format!("{checksums} has no SHA-256 of {name}")))?;
+        let (mut response, mut digest) = (self.get(url).await?, Sha256::new());
+        while let Some(chunk) = response.chunk().await.map_err(|error| failed(url, error))? {
+            digest.update(&chunk);
+            file.write_all(&chunk).with_context(|| format!("cannot save {name}"))?;
+        }
+        let found: String = digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+        if found.eq_ignore_ascii_case(expected) {
+            return Ok(());
+        }
+        Err(Error::harness(format!("{name} has the SHA-256 {found}, but {expected} is published")))
+    }
+}
+
+#[async_trait]
+impl Source for Makers {
+    fn name(&self) -> String {
+        "its makers".to_owned()
+    }
+
+    fn unavailable(&self) -> Option<String> {
+        (self.mirror.as_deref() == Some("never")).then(|| format!("{VARIABLE} is never"))
+    }
+
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error> {
+        for (download, program) in self.downloads.iter().zip(release.programs) {
+            let doing = || format!("cannot unpack {}", download.url);
+            let mut file = tempfile::NamedTempFile::new_in(folder).with_context(doing)?;
+            self.download(download, file.as_file_mut()).await?;
+            if download.url.ends_with(".tar.gz") {
+                unpack(file.as_file_mut(), release.programs, folder).with_context(doing)?;
+            } else {
+                file.persist(folder.join(program)).with_context(doing)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn urls(&self) -> Vec<String> {
+        self.downloads.iter().map(|download| download.url.clone()).collect()
+    }
+}
+
+/// The error with its causes. The URL of a mirror is left out, since it may have a password.
+fn failed(url: &str, error: reqwest::Error) -> Error {
+    let error = error.without_url();
+    let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
+    Error::harness(format!("cannot download {url}: {}", causes.last().map(ToString::to_string).unwrap_or_default()))
+}
+
+/// The SHA-256 that a published text has for the file `name`.
+fn checksum<'a>(published: &'a str, name: &str) -> Option<&'a str> {
+    published.lines().find_map(|line| {
+        let mut words = line.split_whitespace();
+        let sum = words.next().filter(|sum| sum.len() == 64)?;
+        words.next().is_none_or(|file| file.rsplit(['/', '*']).next() == Some(name)).then_some(sum)
+    })
+}
+
+/// Takes the `programs` out of an archive, wherever they are in it.
+fn unpack(archive: &mut File, programs: &[&str], folder: &Path) -> std::io::Result<()> {
+    archive.rewind()?;
+    for entry in tar::Archive::new(flate2::read::GzDecoder::new(archive)).entries()? {
+        let mut entry = entry?;
+        let name = entry.path()?.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        if entry.header().entry_type().is_file() && programs.contains(&name.as_str()) {
+            std::io::copy(&mut entry, &mut File::create(folder.join(name))?)?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    /// The makers' release of `file` on a mirror on loopback, which publishes the checksum of `signed`. Counts downloads.
+    pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Makers>, Arc<AtomicUsize>) {
+        let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
+        let (sums, downloads) = (format!("{sum}  {file}\n"), Arc::new(AtomicUsize::new(0)));
+        let count = downloads.clone();
+        let download = async move || {
+            count.fetch_add(1, Ordering::Relaxed);
+            content
+        };
+        let router = axum::Router::new()
+            .route(&format!("/makers.example/{file}"), axum::routing::get(download))
+            .route("/makers.example/SUMS", axum::routing::get(async move || sums));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mirror = Some(format!("http://{}/", listener.local_addr().unwrap()));
+        tokio::spawn(async { axum::serve(listener, router).await });
+        let [url, checksums] = [file, "SUMS"].map(|name| format!("https://makers.example/{name}"));
+        (Box::new(Makers { downloads: vec![Download { url, checksums }], mirror }), downloads)
+    }
+
+    #[test]
+    fn a_checksum_stands_alone_or_beside_the_name_of_its_file() {
+        let [a, b] = ["a", "b"].map(|digit| digit.repeat(64));
+        for (published, expected) in [
+            (a.clone(), Some(&a)),
+            (format!("{a}  tool.sbom\n{b}  tool\n"), Some(&b)),
+            (format!("Hash: SHA512\n\n{a}  /build/bin/tool\n"), Some(&a)),
+            (format!("{a} *tool"), Some(&a)),
+            (format!("{a}  other-tool"), None),
+            ("<html>".to_owned(), None),
+        ] {
+            assert_eq!(checksum(&published, "tool"), expected.map(String::as_str), "{published}");
+        }
+    }
+}

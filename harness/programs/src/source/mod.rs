@@ -1,0 +1,55 @@
+//! Where a release can be fetched.
+
+pub mod apt;
+pub mod conda;
+pub mod makers;
+pub mod pypi;
+
+use crate::Release;
+use async_trait::async_trait;
+use gauntlet_core::Error;
+use gauntlet_core::error::WithContext;
+use std::path::Path;
+use tokio::process::Command;
+
+/// One place that has a release.
+#[async_trait]
+pub trait Source: Send + Sync {
+    /// As it follows "from" in a sentence.
+    fn name(&self) -> String;
+
+    /// Why it cannot be tried on this machine.
+    fn unavailable(&self) -> Option<String>;
+
+    /// Puts the release's programs into an empty `folder`, or installs them on the machine.
+    async fn fetch(&self, release: &Release, folder: &Path) -> Result<(), Error>;
+
+    /// The files that a person can download instead.
+    fn urls(&self) -> Vec<String> {
+        Vec::new()
+    }
+}
+
+/// Runs a package client to its end. The error has its last line.
+async fn run(command: &mut Command) -> Result<(), Error> {
+    let program = command.as_std().get_program().display().to_string();
+    let output = command.stdin(std::process::Stdio::null()).kill_on_drop(true).output().await;
+    let output = output.with_context(|| format!("cannot run {program}"))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(Error::harness(format!("{program} failed: {}", last_lines(&stderr, 3).join(" "))))
+}
+
+fn last_lines(text: &str, count: usize) -> Vec<&str> {
+    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+    lines[lines.len().saturating_sub(count)..].to_vec()
+}
+
+/// Moves a program out of an installed package.
+fn take(program: &Path, folder: &Path) -> Result<(), Error> {
+    let to = folder.join(program.file_name().unwrap_or_default());
+    // A copy, since the file may be a link into the client's own cache.
+    std::fs::copy(program, to).map(drop).with_context(|| format!("cannot copy {}", program.display()))
+}

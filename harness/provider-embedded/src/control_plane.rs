@@ -1,0 +1,47 @@
+//! The programs of Kubernetes on this machine, and an API server of them that validates manifests.
+
+use crate::{READY_WITHIN, convert_error};
+use async_trait::async_trait;
+use gauntlet_cluster::validation::{self, Validator};
+use gauntlet_cluster::{Access, Kubernetes};
+use gauntlet_core::Error;
+use gauntlet_core::lint::Refusals;
+use gauntlet_embedded::{LoneApiServer, Programs};
+use gauntlet_programs::{Finder, releases};
+use serde_json::Value;
+
+/// Which control plane embedded clusters and the validation of manifests use.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ControlPlane {
+    pub version: Kubernetes,
+    /// Missing programs are not fetched.
+    pub no_install: bool,
+}
+
+impl ControlPlane {
+    /// The programs of that version, or of its own. They are fetched on first use.
+    ///
+    /// # Errors
+    /// They cannot be had. The error says what to download.
+    pub async fn programs(&self, version: Option<Kubernetes>) -> Result<Programs, Error> {
+        let (finder, version) = (Finder::default(), version.unwrap_or(self.version));
+        let mut found = finder.ensure(&releases::kubernetes(version), self.no_install).await?;
+        found.extend(finder.ensure(&releases::etcd(), self.no_install).await?);
+        let names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+        let [etcd, api_server, controller_manager, scheduler] =
+            names.map(|name| found.remove(name).unwrap_or_default());
+        Ok(Programs { version: version.to_string(), etcd, api_server, controller_manager, scheduler })
+    }
+}
+
+#[async_trait]
+impl Validator for ControlPlane {
+    async fn refusals(&self, objects: &[Value], version: Option<Kubernetes>) -> Refusals {
+        let server = LoneApiServer::start(&self.programs(version).await?, READY_WITHIN).await.map_err(convert_error)?;
+        let refusals =
+            async { validation::refusals(&Access::from_kubeconfig(&server.kubeconfig).await?, objects).await };
+        let refusals = refusals.await;
+        server.stop().await;
+        refusals
+    }
+}

@@ -1,0 +1,70 @@
+//! Webhooks and aggregated APIs that nothing on an embedded cluster can serve. They would make the API server refuse
+//! objects for a reason that the deployment does not have elsewhere, so they are left out.
+
+use gauntlet_cluster::images::has_stand_in;
+use gauntlet_core::contract::workload::Image;
+use gauntlet_core::manifests::{Manifest, Manifests, list};
+use serde_json::{Value, json};
+
+/// The objects without such webhook configurations and APIServices, and definitions without such a conversion.
+pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
+    let all = Manifest::rendered(&objects);
+    let manifests = Manifests::of(&all);
+    let keep = |mut object: Value| {
+        let is_served = |client: &Value| can_serve(&manifests, images, &object, client);
+        let is_kept = match object["kind"].as_str().unwrap_or_default() {
+            "MutatingWebhookConfiguration" | "ValidatingWebhookConfiguration" => {
+                list(&object, "webhooks").all(|webhook| is_served(&webhook["clientConfig"]))
+            }
+            // The cluster has a metrics API of its own, and its nodes nothing that another could scrape.
+            "APIService" => object["metadata"]["name"] != gauntlet_embedded::METRICS_API && is_served(&object["spec"]),
+            "CustomResourceDefinition" => {
+                let client = &object["spec"]["conversion"]["webhook"]["clientConfig"];
+                if client.is_object() && !is_served(client) {
+                    object["spec"]["conversion"] = json!({"strategy": "None"});
+                }
+                true
+            }
+            _ => true,
+        };
+        is_kept.then_some(object)
+    };
+    objects.into_iter().filter_map(keep).collect()
+}
+
+/// A URL leads out of the cluster, a stand-in speaks no such protocol, and an absent cert-manager injects no authority.
+/// A Service that the manifests lack stays: that may be their mistake, or an operator creates it.
+fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client: &Value) -> bool {
+    let mut annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
+    let has_injector = manifests.workloads.iter().any(|workload| workload.name.contains("cainjector"));
+    let lacks_authority = annotations.any(|(name, _)| name.starts_with("cert-manager.io/inject-")) && !has_injector;
+    let is_it =
+        |it: &Manifest| client["service"]["name"] == it.name() && client["service"]["namespace"] == it.namespace();
+    let behind = manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_it));
+    let mut names =
+        behind.flat_map(|workload| workload.containers()).filter_map(|container| container["image"].as_str());
+    client["url"].is_null() && !lacks_authority && !names.any(|name| has_stand_in(name, images))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_webhooks_that_nothing_can_serve_are_left_out() {
+        let service = json!({"service": {"namespace": "default", "name": "hook"}});
+        for (client, annotations, is_kept) in [
+            (service.clone(), json!({}), true),
+            (json!({"url": "https://hooks.example"}), json!({}), false),
+            (service, json!({"cert-manager.io/inject-ca-from": "default/hook"}), false),
+        ] {
+            let metadata = json!({"name": "a", "annotations": annotations});
+            let webhook = json!({"kind": "ValidatingWebhookConfiguration", "metadata": metadata, "webhooks": [{"clientConfig": client}]});
+            let conversion = json!({"strategy": "Webhook", "webhook": {"clientConfig": client}});
+            let definition =
+                json!({"kind": "CustomResourceDefinition", "metadata": metadata, "spec": {"conversion": conversion}});
+            let kept = served(vec![definition, webhook], &[]);
+            assert_eq!((kept.len() == 2, kept[0]["spec"]["conversion"] == conversion), (is_kept, is_kept), "{client}");
+        }
+    }
+}
