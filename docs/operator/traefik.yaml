@@ -35,7 +35,7 @@ spec:
       serviceAccountName: traefik
       containers:
         - name: traefik
-          image: ghcr.io/traefik/traefik:v3.7.1
+          image: traefik:v3.7.1
           command: [traefik, --providers.kubernetesingress, "--entrypoints.web.address=:8000", --global.checknewversion=false]
           ports: [{name: web, containerPort: 8000}]
           readinessProbe: {tcpSocket: {port: web}, periodSeconds: 2}

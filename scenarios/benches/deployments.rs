@@ -77,6 +77,7 @@ async fn bench(name: &str) -> Result<()> {
         scenario: CLUSTER,
         provider: &provider,
         release: &release,
+        is_upgraded: false,
         has_zones: false,
         collector: &collector,
         run: CLUSTER,

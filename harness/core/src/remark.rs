@@ -42,6 +42,8 @@ pub enum Remark {
 
     /// How many objects of each kind the provider omits.
     Omitted { kinds: BTreeMap<String, usize> },
+    /// Settings that the nodes of this cluster ignore, each with its objects as `Kind namespace/name`.
+    NotEnforced { settings: BTreeMap<String, Vec<String>> },
     /// Workloads that operators have created, as `Kind namespace/name`. They are judged like the others.
     CreatedByOperators { workloads: Vec<String> },
     /// Workloads whose pods are on other nodes than in the run that is repeated, each with its nodes then and now.

@@ -380,7 +380,7 @@ mod tests {
         assert_eq!(with(|_| {}), "");
         assert!(with(|c| c.id = "../a".into()).contains("cluster id \"../a\""));
         assert!(with(|c| c.id = "a".repeat(41)).contains("cluster id"));
-        assert!(with(|c| c.node_grace_seconds = 1).contains("after 1 s"));
+        assert!(with(|c| c.node_grace_seconds = Some(1)).contains("after 1 s"));
         assert!(with(|c| c.nodes.clear()).contains("0 nodes wanted"));
         assert!(with(|c| c.nodes[1].name = "node-1".into()).contains("two nodes are named \"node-1\""));
         assert!(with(|c| c.nodes[1].name = "a/b".into()).contains("node name \"a/b\""));

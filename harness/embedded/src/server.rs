@@ -26,7 +26,8 @@ pub const LOG_VARIABLE: &str = "GAUNTLET_EMBEDDED_LOG";
 
 /// Runs the server to its end. Called before anything else in the process, as long as it has one thread.
 pub(crate) fn main() -> ExitCode {
-    let filter = EnvFilter::try_from_env(LOG_VARIABLE).unwrap_or_else(|_| EnvFilter::new("warn"));
+    let filter = EnvFilter::try_from_env(LOG_VARIABLE)
+        .unwrap_or_else(|_| EnvFilter::new("warn,kube_client=off,kube_runtime=off"));
     tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).with_env_filter(filter).init();
     match isolate().and_then(serve) {
         Ok(()) => ExitCode::SUCCESS,

@@ -368,14 +368,8 @@ async fn execute(
             let promised = options.system.deployment().filter(|_| options.system.has_own_contract());
             let misfits = promised.and_then(|it| misfits(it, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
-            let known = [
-                left_out(&rendered.objects, &objects),
-                placed,
-                options.provider.shortage(&objects),
-                misfits,
-                own_keys(&objects),
-            ];
-            for remark in known.into_iter().flatten() {
+            let known = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
+            for remark in known.into_iter().flatten().chain(options.provider.remarks(&objects)) {
                 emitter.emit(Event::Remark { remark });
             }
             if let Some(digest) = digest {

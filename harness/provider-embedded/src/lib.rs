@@ -6,7 +6,7 @@
 //! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stand-ins
 //! - [`nearest`]: programs in place of others that speak the same protocol
 //! - [`silence`]: detects a hung cluster server
-//! - [`room`]: the capacity that nodes advertise
+//! - [`room`]: the capacity that nodes advertise; [`ignored`]: settings that they do not carry out
 //!
 //! Only the program and tests depend on this crate, so that a change of the embedded Kubernetes rebuilds nothing else.
 
@@ -14,6 +14,7 @@ mod cluster;
 mod control_plane;
 mod extensions;
 mod ids;
+mod ignored;
 mod images;
 mod nearest;
 mod pulls;
@@ -148,8 +149,9 @@ impl Provider for Embedded {
         gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
     }
 
-    fn shortage(&self, objects: &[Value]) -> Option<Remark> {
-        room::shortage(Amounts::requested(objects), Amounts::of_machine())
+    fn remarks(&self, objects: &[Value]) -> Vec<Remark> {
+        let shortage = room::shortage(Amounts::requested(objects), Amounts::of_machine());
+        shortage.into_iter().chain(ignored::remark(objects)).collect()
     }
 
     fn parallelism(&self, system: &Contract, requested: Option<usize>) -> Result<usize, Error> {

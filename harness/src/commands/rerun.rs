@@ -131,7 +131,7 @@ mod tests {
         let rerun = rerun_command(&given, Some("production"));
         for planned_then in planned(&given).unwrap() {
             let then = planned_then.seed(Seed(7));
-            let command = rerun.scenario(&planned_then, Seed(7));
+            let command = rerun.scenario(&planned_then, Seed(7), None);
             let now = arguments(&command);
             let [planned_now] = planned(&now).unwrap()[..] else { panic!("{command} runs more than one scenario") };
             assert_eq!(planned_now.seed(Seed(now.seed.unwrap())), then, "{command}");
@@ -151,7 +151,7 @@ mod tests {
     fn only_an_upgrade_is_rerun_with_the_previous_release() {
         let given = arguments("gauntlet run new --from old --only release.upgrade,pod.kill");
         for planned in planned(&given).unwrap() {
-            let command = rerun_command(&given, None).scenario(&planned, Seed(7));
+            let command = rerun_command(&given, None).scenario(&planned, Seed(7), None);
             assert_eq!(command.contains("--from old"), command.ends_with("release.upgrade"), "{command}");
         }
     }

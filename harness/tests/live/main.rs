@@ -13,6 +13,7 @@ mod existing_cluster;
 mod images;
 mod init;
 mod manifests;
+mod operators;
 mod ordinary_user;
 mod outside;
 mod procedures;
@@ -21,6 +22,13 @@ mod setup_fails;
 
 live_test::main_of_waiting_tests![
     ordinary_user::an_ordinary_user_gets_the_verdicts_of_demanding_scenarios,
+    operators::what_an_operator_creates_is_drained_and_requested_through_the_deployments_traefik,
+    operators::a_webhook_that_must_admit_its_only_pod_fails_the_drain,
+    operators::a_budget_that_an_operator_never_releases_fails_the_drain,
+    operators::helm_installs_a_chart_whose_rule_and_webhooks_are_enforced,
+    operators::a_release_is_qualified_on_each_version_in_one_report,
+    operators::a_resource_for_which_nothing_is_created_is_named_and_inconclusive,
+    operators::lint_judges_rules_of_definitions_unless_it_has_no_api_server,
     init::a_broken_unconfirmed_promise_fails_only_once_confirmed,
     existing_cluster::a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up,
     procedures::commands_are_shown_first_and_keep_to_the_namespaces_of_the_run,

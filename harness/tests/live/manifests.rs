@@ -233,7 +233,13 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
 pub fn warnings_of_the_api_are_reported_with_their_objects() {
     live_test::require_root();
     let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
-    let says = ["API warning: this cluster ignores internalTrafficPolicy", "(Service shop/web)"];
+    let old = "---\n{apiVersion: v1, kind: Endpoints, metadata: {name: old, namespace: shop}}\n";
+    let manifests = format!("{manifests}\n{old}");
+    let says = [
+        "ignores internalTrafficPolicy: Local (Service shop/web)",
+        "API warning: v1 Endpoints is deprecated",
+        "(Endpoints shop/old)",
+    ];
     assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
 }
 

@@ -30,7 +30,7 @@ pub async fn ensure(
         try_to_fetch(&release, "a stand-in takes its place", no_install).await;
     }
     let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
-    if (has_route && Tool::IngressProxy.is_used(tools, objects)) || programs::use_traefik(objects, real) {
+    if has_route && Tool::IngressProxy.is_used(tools, objects) {
         try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await;
     }
     if Tool::Kubectl.is_used(tools, objects) && !contract.procedures.is_empty() {

@@ -143,11 +143,6 @@ pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
     packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
-/// Whether the packaged Traefik runs for an image of the deployment.
-pub fn use_traefik(objects: &[Value], real: &[String]) -> bool {
-    packaged(objects, real).any(|image| short_name(image) == "ghcr.io/traefik/traefik")
-}
-
 /// The packaged programs for an image, the main one first. One that only shares the last part of an official name has none.
 fn of_image(image: &str) -> Vec<Program> {
     match short_name(image) {

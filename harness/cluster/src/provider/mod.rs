@@ -109,10 +109,9 @@ pub trait Provider: Send + Sync {
         objects
     }
 
-    /// Describes resources that these objects' pods request and that nodes advertise but cannot supply. Real nodes
-    /// advertise only what they have.
-    fn shortage(&self, _objects: &[Value]) -> Option<Remark> {
-        None
+    /// What these objects ask for and its nodes accept but cannot supply. Real nodes have nothing of the kind.
+    fn remarks(&self, _objects: &[Value]) -> Vec<Remark> {
+        Vec::new()
     }
 
     /// How many clusters a run of the system uses at once; `requested` is what its user asked for.

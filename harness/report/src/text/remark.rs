@@ -37,6 +37,10 @@ pub fn remark(remark: &Remark) -> String {
         }
         Remark::NeedsContract { headless, without_volume } => needs_contract(headless, without_volume),
         Remark::Omitted { kinds } => format!("omitted because nothing on this cluster serves them: {}", by_kind(kinds)),
+        Remark::NotEnforced { settings } => {
+            let settings = settings.iter().map(|(setting, objects)| format!("{setting} ({})", objects.join(", ")));
+            format!("this cluster ignores {}", settings.collect::<Vec<_>>().join("; "))
+        }
         Remark::CreatedByOperators { workloads } => {
             format!("created by operators, and judged too: {}", workloads.join(", "))
         }

@@ -1,0 +1,51 @@
+//! Settings that Kubernetes accepts and that embedded nodes do not carry out.
+
+use gauntlet_cluster::apply::name_of;
+use gauntlet_cluster::images::{containers, pod_spec_path};
+use gauntlet_core::manifests::list;
+use gauntlet_core::remark::Remark;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The remark that names them, if these objects have any.
+pub fn remark(objects: &[Value]) -> Option<Remark> {
+    let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for object in objects {
+        of(object).for_each(|setting| settings.entry(setting.to_owned()).or_default().push(name_of(object)));
+    }
+    (!settings.is_empty()).then_some(Remark::NotEnforced { settings })
+}
+
+fn of(object: &Value) -> impl Iterator<Item = &'static str> {
+    let pod = pod_spec_path(object).and_then(|path| object.pointer(path)).unwrap_or(&Value::Null);
+    let is_local = |policy: &str| object["kind"] == "Service" && object["spec"][policy] == "Local";
+    let has_host_port =
+        containers(object).flat_map(|it| list(it, "ports")).any(|port| port["hostPort"].as_u64() > Some(0));
+    let settings = [
+        ("externalTrafficPolicy: Local", is_local("externalTrafficPolicy")),
+        ("internalTrafficPolicy: Local", is_local("internalTrafficPolicy")),
+        // With `hostNetwork` the pod listens there itself.
+        ("hostPort, except for scheduling", has_host_port && pod["hostNetwork"] != true),
+        ("shareProcessNamespace", pod["shareProcessNamespace"] == true),
+    ];
+    settings.into_iter().filter_map(|(setting, is_used)| is_used.then_some(setting))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_settings_without_effect_are_named() {
+        let containers = json!([{"ports": [{"hostPort": 80}]}]);
+        for (kind, spec, expected) in [
+            ("Service", json!({"internalTrafficPolicy": "Local"}), 1),
+            ("Service", json!({"internalTrafficPolicy": "Cluster"}), 0),
+            ("Pod", json!({"containers": containers, "shareProcessNamespace": true}), 2),
+            ("Pod", json!({"containers": containers, "hostNetwork": true}), 0),
+        ] {
+            assert_eq!(of(&json!({"kind": kind, "spec": spec})).count(), expected, "{spec}");
+        }
+    }
+}
