@@ -112,7 +112,7 @@ fn a_provider_that_cannot_be_used_says_why() {
 fn an_option_that_would_have_no_effect_is_refused() {
     let existing = ["run", "--cluster", "kubeconfig", "--context", "prod"];
     for (arguments, says) in [
-        (vec!["run", "--kubernetes", "1.31"], "--kubernetes requires --cluster kind"),
+        ([&existing[..], &["--kubernetes", "1.31"]].concat(), "--kubernetes requires --cluster embedded or kind"),
         (vec!["run", "--agent-image", "a"], "--agent-image requires --cluster kind or kubeconfig"),
         (vec!["run", "--cluster", "kind", "--ideal"], "--ideal requires --cluster embedded"),
         ([&existing[..], &["--nodes", "2"]].concat(), "--nodes requires --cluster embedded or kind"),

@@ -105,7 +105,7 @@ pub struct Findings<'a> {
     pub unchecked: Vec<Mistake<'a>>,
 }
 
-/// Everything that can be found without a cluster. `refused` is what an API server has said of these manifests.
+/// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
 pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)]) -> Findings<'a> {
     let refused = refused.iter().filter_map(|(at, message)| {
         let problem = Problem::new(message, MistakeKind::Refused { message: message.clone() });

@@ -1,6 +1,8 @@
 //! When a cluster that has just started can be used: its nodes accept pods, the namespace `default` admits them, and
 //! the metrics API is served.
 
+use std::time::Duration;
+
 use embedded_apimachinery::resource::{API_SERVICES, CONFIG_MAPS, NODES, SERVICE_ACCOUNTS};
 use embedded_apimachinery::{Store, object};
 use serde_json::Value;
@@ -10,16 +12,30 @@ use crate::bootstrap::METRICS_API;
 /// The API server gives a new node this taint. The node controller removes it once the node is ready.
 const NOT_READY: &str = "node.kubernetes.io/not-ready";
 
+/// The interval at which a slow start logs what it waits for.
+const LOG_INTERVAL: Duration = Duration::from_secs(20);
+
 /// Waits until a cluster with this many nodes can run pods. The launcher has the deadline.
 pub(crate) async fn wait(store: &Store, nodes: usize) {
-    store.until(&[NODES, SERVICE_ACCOUNTS, CONFIG_MAPS, API_SERVICES], |store| is_ready(store, nodes)).await;
+    let ready =
+        || store.until(&[NODES, SERVICE_ACCOUNTS, CONFIG_MAPS, API_SERVICES], |it| missing(it, nodes).is_none());
+    while tokio::time::timeout(LOG_INTERVAL, ready()).await.is_err() {
+        tracing::warn!("waiting for {}", missing(store, nodes).unwrap_or_default());
+    }
 }
 
-fn is_ready(store: &Store, nodes: usize) -> bool {
-    store.get(&SERVICE_ACCOUNTS, "default", "default").is_some()
-        && store.get(&CONFIG_MAPS, "default", "kube-root-ca.crt").is_some()
-        && store.get(&API_SERVICES, "", METRICS_API).is_some_and(|api| object::condition_is_true(&api, "Available"))
-        && store.list(&NODES, None).iter().filter(|node| accepts_pods(node)).count() >= nodes
+fn missing(store: &Store, nodes: usize) -> Option<String> {
+    let metrics = store.get(&API_SERVICES, "", METRICS_API).unwrap_or_default();
+    let accepting = store.list(&NODES, None).iter().filter(|node| accepts_pods(node)).count();
+    if store.get(&SERVICE_ACCOUNTS, "default", "default").is_none() {
+        Some("the default service account".to_owned())
+    } else if store.get(&CONFIG_MAPS, "default", "kube-root-ca.crt").is_none() {
+        Some("the ConfigMap kube-root-ca.crt".to_owned())
+    } else if !object::condition_is_true(&metrics, "Available") {
+        Some(format!("the metrics API: {}", object::str_at(&metrics, "/status/conditions/0/message")))
+    } else {
+        (accepting < nodes).then(|| format!("nodes: {accepting} of {nodes} accept pods"))
+    }
 }
 
 fn accepts_pods(node: &Value) -> bool {

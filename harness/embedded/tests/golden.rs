@@ -42,13 +42,10 @@ fn main() {
     conclusion.exit();
 }
 
-/// What the replays share: clusters, each launched when the first of them needs it.
+/// What the replays share: a cluster, launched when the first of them needs it.
 struct Stage {
     runtime: Runtime,
-    /// For replays that run at the same time.
-    shared: Mutex<Launched>,
-    /// For those that change nodes, one after the other.
-    exclusive: Mutex<Launched>,
+    cluster: Mutex<Launched>,
     known: Known,
 }
 
@@ -66,22 +63,18 @@ fn stage() -> Result<(Arc<Stage>, Vec<Trial>), Failed> {
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(&folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<_, _>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
-    // Those that must be alone come last.
-    let mut ordered =
-        files.into_iter().map(|file| Ok((replay::is_exclusive(&file)?, file))).collect::<Result<Vec<_>, Failed>>()?;
-    ordered.sort();
-    let names: Vec<String> = ordered.iter().map(|(_, file)| stem(file)).collect();
+    files.sort();
+    let names: Vec<String> = files.iter().map(|file| stem(file)).collect();
     let stage = Arc::new(Stage {
         runtime: tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?,
-        shared: Mutex::new(None),
-        exclusive: Mutex::new(None),
+        cluster: Mutex::new(None),
         known: known::parse(&std::fs::read_to_string(folder.join("known-differences.yaml"))?, &names)?,
     });
-    let trials = ordered.into_iter().map(|(exclusive, file)| {
+    let trials = files.into_iter().map(|file| {
         let stage = stage.clone();
         live_test::trial(stem(&file), move || {
             live_test::require_root();
-            stage.replay(&file, exclusive)
+            stage.replay(&file)
         })
     });
     Ok((stage.clone(), trials.collect()))
@@ -92,27 +85,21 @@ fn stem(file: &Path) -> String {
 }
 
 impl Stage {
-    fn replay(&self, file: &Path, exclusive: bool) -> Result<(), Failed> {
+    fn replay(&self, file: &Path) -> Result<(), Failed> {
         let differences = self.runtime.block_on(async {
-            if exclusive {
-                let mut cluster = self.exclusive.lock().await;
-                return replay::differences(&*client(&mut cluster).await?, file).await;
-            }
-            let client = client(&mut *self.shared.lock().await).await?;
+            let client = client(&mut *self.cluster.lock().await).await?;
             replay::differences(&client, file).await
         })?;
         Ok(verdict(&differences, self.known.get(&stem(file)))?)
     }
 
-    /// Ends the clusters that there are.
+    /// Ends the cluster, if there is one.
     fn clear(&self) {
         self.runtime.block_on(async {
-            for cluster in [&self.shared, &self.exclusive] {
-                if let Some(Ok(cluster)) = cluster.lock().await.take()
-                    && let Err(error) = cluster.handle.stop(DEADLINE).await
-                {
-                    eprintln!("the cluster did not end in order: {error}");
-                }
+            if let Some(Ok(cluster)) = self.cluster.lock().await.take()
+                && let Err(error) = cluster.handle.stop(DEADLINE).await
+            {
+                eprintln!("the cluster did not end in order: {error}");
             }
         });
     }

@@ -10,6 +10,7 @@ use crate::startup::{self, NotUp, Start};
 use gauntlet_cluster::apply::NotApplied;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::host::programs;
+use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::startup::{Created, Operators, Workload, workloads};
@@ -37,7 +38,7 @@ use tokio_util::sync::CancellationToken;
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
 
 /// How often operators may answer ready workloads with further ones.
-const OPERATOR_ROUNDS: usize = 20;
+const OPERATOR_STEPS: usize = 20;
 
 /// The system under test and the location of its manifests.
 #[derive(Clone)]
@@ -432,7 +433,9 @@ impl Deployer<'_> {
             let is_due = |it: &&Workload| is_last || applied.iter().any(|own| own.without_end() == it.without_end());
             let own: Vec<Workload> = self.release.workloads.iter().filter(is_due).cloned().collect();
             self.apply(stages, access, objects).await?;
-            steady(stages, Start { workloads: &own, ..start }, &progress).await?;
+            if is_last || !own.is_empty() {
+                steady(stages, Start { workloads: &own, ..start }, &progress).await?;
+            }
         }
         let created = self.await_operators(stages, start, &progress).await?;
         learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
@@ -461,9 +464,10 @@ impl Deployer<'_> {
         }
         let namespaces = start.namespaces.iter().map(String::as_str).collect();
         let operators = Operators { access: start.cluster.access(), manifests: &manifests, resources, namespaces };
+        progress.note("waiting for operators to create the objects of custom resources");
         let (begun, mut awaited) = (tokio::time::Instant::now(), Vec::new());
-        for _ in 1..OPERATOR_ROUNDS {
-            let created = operators.await_created(begun, progress).await?;
+        for _ in 1..OPERATOR_STEPS {
+            let created = operators.await_created(begun).await?;
             // An operator deletes its jobs and single pods when it likes.
             let mut found = workloads(&created.objects);
             found.retain(|workload| workload.is_serving() && workload.kind != "Pod");
@@ -473,7 +477,8 @@ impl Deployer<'_> {
             steady(stages, Start { workloads: &found, ..start }, progress).await?;
             awaited = found;
         }
-        Err(Error::harness(format!("operators are still creating workloads after {OPERATOR_ROUNDS} rounds")).into())
+        Err(Error::harness(format!("operators have created further workloads {OPERATOR_STEPS} times, and do not stop"))
+            .into())
     }
 
     async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), NotUp> {

@@ -51,8 +51,8 @@ macro_rules! main_of_waiting_tests {
     };
 }
 
-/// Concurrent waiting tests per CPU.
-const WAITING_PER_PROCESSOR: usize = 3;
+/// Concurrent waiting tests per CPU. Each begins by starting a control plane.
+const WAITING_PER_PROCESSOR: usize = 2;
 
 /// The command-line arguments, with a default of three test threads per CPU.
 pub fn waiting_arguments() -> Arguments {

@@ -193,7 +193,7 @@ pub fn search_path() -> Vec<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::source::makers::tests::serving;
+    use crate::source::upstream::tests::serving;
     use std::sync::atomic::Ordering;
 
     const PROGRAM: &[u8] = b"#!/bin/sh\necho tool 1.2.3\n";
@@ -227,8 +227,8 @@ mod tests {
     async fn two_runs_at_once_download_once(file: &str, content: Vec<u8>) {
         let root = tempfile::tempdir().unwrap();
         let (broken, _) = serving(file, vec![], &content).await;
-        let (makers, downloads) = serving(file, content.clone(), &content).await;
-        let (finder, release) = (finder(root.path()), release(vec![broken, makers]));
+        let (upstream, downloads) = serving(file, content.clone(), &content).await;
+        let (finder, release) = (finder(root.path()), release(vec![broken, upstream]));
         let (first, second) = tokio::join!(finder.ensure(&release, false), finder.ensure(&release, false));
         assert_eq!(fs::read(&first.unwrap()["tool"]).unwrap(), PROGRAM);
         assert_eq!((second.is_ok(), downloads.load(Ordering::Relaxed)), (true, 1));
@@ -236,10 +236,10 @@ mod tests {
 
     async fn a_wrong_checksum_leaves_nothing_and_says_what_to_download() {
         let root = tempfile::tempdir().unwrap();
-        let (makers, _) = serving("tool-linux", PROGRAM.to_vec(), b"another program").await;
-        let error = finder(root.path()).ensure(&release(vec![makers]), false).await.unwrap_err();
-        assert!(error.message.contains("from its makers: tool-linux has the SHA-256"), "{error}");
-        assert_eq!(error.hints[0], "download https://makers.example/tool-linux");
+        let (upstream, _) = serving("tool-linux", PROGRAM.to_vec(), b"another program").await;
+        let error = finder(root.path()).ensure(&release(vec![upstream]), false).await.unwrap_err();
+        assert!(error.message.contains("from upstream: tool-linux has the SHA-256"), "{error}");
+        assert_eq!(error.hints[0], "download https://upstream.example/tool-linux");
         assert!(error.hints[1].ends_with("named/tool-1.2.3"), "{:?}", error.hints);
         assert_eq!(fs::read_dir(root.path().join("cache")).unwrap().count(), 1, "only the lock");
     }

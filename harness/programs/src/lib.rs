@@ -2,7 +2,7 @@
 //!
 //! - [`releases`]: which programs there are, in which versions, and their sources; [`Kubernetes`]: a version of that
 //! - [`Finder`]: the places where they are looked for, and the cache
-//! - [`source`]: Debian, conda-forge, the makers' releases and PyPI
+//! - [`source`]: Debian, conda-forge, upstream's releases and PyPI
 //! - [`version`]: what programs report; [`notice`]: progress for the user
 
 mod finder;

@@ -3,8 +3,8 @@
 use crate::source::Source;
 use crate::source::apt::Debian;
 use crate::source::conda::Conda;
-use crate::source::makers::{Download, Makers};
 use crate::source::pypi::Pypi;
+use crate::source::upstream::{Download, Upstream};
 use crate::{Kubernetes, version};
 
 /// Programs that come together, in one version.
@@ -40,14 +40,14 @@ pub fn tools() -> [Release; 6] {
 /// This machine's architecture as Go names it.
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
-fn of_kubernetes(version: Kubernetes, programs: &[&str]) -> Box<Makers> {
+fn of_kubernetes(version: Kubernetes, programs: &[&str]) -> Box<Upstream> {
     let url = |program| format!("https://dl.k8s.io/release/v{version}/bin/linux/{ARCH}/{program}");
-    Makers::of(programs.iter().map(url).map(|url| Download { checksums: format!("{url}.sha256"), url }))
+    Upstream::of(programs.iter().map(url).map(|url| Download { checksums: format!("{url}.sha256"), url }))
 }
 
-fn on_github(repository: &str, version: &str, file: &str, checksums: &str) -> Box<Makers> {
+fn on_github(repository: &str, version: &str, file: &str, checksums: &str) -> Box<Upstream> {
     let folder = format!("https://github.com/{repository}/releases/download/v{version}");
-    Makers::of([Download { url: format!("{folder}/{file}"), checksums: format!("{folder}/{checksums}") }])
+    Upstream::of([Download { url: format!("{folder}/{file}"), checksums: format!("{folder}/{checksums}") }])
 }
 
 /// The control plane without etcd.
@@ -59,8 +59,8 @@ pub fn kubernetes(version: Kubernetes) -> Release {
 
 /// The store of the control plane. Its sources have different versions, and Kubernetes works with all of them.
 pub fn etcd() -> Release {
-    let makers = on_github("etcd-io/etcd", "3.5.21", &format!("etcd-v3.5.21-linux-{ARCH}.tar.gz"), "SHA256SUMS");
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("etcd", "3.4.16"), Box::new(Debian("etcd-server")), makers];
+    let upstream = on_github("etcd-io/etcd", "3.5.21", &format!("etcd-v3.5.21-linux-{ARCH}.tar.gz"), "SHA256SUMS");
+    let sources: Vec<Box<dyn Source>> = vec![Conda::of("etcd", "3.4.16"), Box::new(Debian("etcd-server")), upstream];
     Release { name: "etcd", version: "3".to_owned(), programs: &["etcd"], oldest: Some((3, 4)), sources }
 }
 
@@ -75,8 +75,8 @@ pub fn kubectl() -> Release {
 pub fn helm() -> Release {
     let version = "3.19.0";
     let url = format!("https://get.helm.sh/helm-v{version}-linux-{ARCH}.tar.gz");
-    let makers = Makers::of([Download { checksums: format!("{url}.sha256sum"), url }]);
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-helm", version), makers];
+    let upstream = Upstream::of([Download { checksums: format!("{url}.sha256sum"), url }]);
+    let sources: Vec<Box<dyn Source>> = vec![Conda::of("kubernetes-helm", version), upstream];
     Release { name: "helm", version: version.to_owned(), programs: &["helm"], oldest: Some((3, 0)), sources }
 }
 
@@ -120,8 +120,8 @@ pub fn traefik() -> Release {
 /// The program of the image `minio/minio`. Its versions are dates, and any will do.
 pub fn minio() -> Release {
     let url = format!("https://dl.min.io/server/minio/release/linux-{ARCH}/archive/minio.RELEASE.2025-01-20T14-49-07Z");
-    let makers = Makers::of([Download { checksums: format!("{url}.sha256sum"), url }]);
-    let sources: Vec<Box<dyn Source>> = vec![Conda::of("minio-server", "2025.01.20.14.49.07"), makers];
+    let upstream = Upstream::of([Download { checksums: format!("{url}.sha256sum"), url }]);
+    let sources: Vec<Box<dyn Source>> = vec![Conda::of("minio-server", "2025.01.20.14.49.07"), upstream];
     Release { name: "minio", version: "2025.01.20".to_owned(), programs: &["minio"], oldest: Some((0, 0)), sources }
 }
 

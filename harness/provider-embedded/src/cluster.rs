@@ -24,6 +24,9 @@ use tokio::sync::Mutex;
 /// Timeout for admin requests. They act on local processes, so they complete quickly or not at all.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// The API server needs several seconds of CPU time to start, which a busy machine gives it slowly.
+const API_START_TIMEOUT: Duration = Duration::from_secs(120);
+
 /// A running embedded cluster.
 pub struct Running {
     pub info: ClusterInfo,
@@ -68,7 +71,15 @@ async fn with_timeout<T>(
     doing: String,
     request: impl Future<Output = gauntlet_embedded::Result<T>>,
 ) -> Result<T, Error> {
-    match tokio::time::timeout(REQUEST_TIMEOUT, request).await {
+    within(REQUEST_TIMEOUT, doing, request).await
+}
+
+async fn within<T>(
+    limit: Duration,
+    doing: String,
+    request: impl Future<Output = gauntlet_embedded::Result<T>>,
+) -> Result<T, Error> {
+    match tokio::time::timeout(limit, request).await {
         Ok(reply) => reply.map_err(|error| convert_error(error).doing(doing)),
         Err(_) => Err(Error::harness(format!("{doing}: the cluster does not answer"))),
     }
@@ -147,7 +158,7 @@ impl ApiLifecycle for Running {
     }
 
     async fn start_api(&self) -> Result<(), Error> {
-        with_timeout("cannot start the API server".to_owned(), self.admin().start_api()).await
+        within(API_START_TIMEOUT, "cannot start the API server".to_owned(), self.admin().start_api()).await
     }
 }
 

@@ -360,7 +360,7 @@ mod tests {
         for (arguments, message, hint) in [
             (&["run", "--onyl"][..], "this command has no option `--onyl`", "did you mean `--only`?"),
             (&["run", "--bogus"], "this command has no option `--bogus`", "see --help for usage"),
-            (&["run", "a", "b"], "unexpected argument `b`", "see --help for usage"),
+            (&["lint", "a", "b"], "unexpected argument `b`", "see --help for usage"),
             (&["doctr"], "there is no command `doctr`", "did you mean `doctor`?"),
         ] {
             let error = explained(&Cli::try_parse_from(["gauntlet"].iter().chain(arguments)).unwrap_err()).unwrap();

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub struct RunArgs {
-    /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract: its folder or the name of a bundled one
+    /// Kustomization, Helm chart, folder or file of manifests, or a system with a contract (a folder, or a bundled name)
     ///
     /// `-` reads manifests from standard input. The folder of a system has a system.yaml.
     ///

@@ -12,8 +12,8 @@ pub fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts(
         changed
     });
     let base = system.join("deploy/k8s/base.yaml");
-    let extension = "\n---\napiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1.example.com}\n\
-                     spec: {group: example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}\n";
+    let extension = "\n---\napiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1.example.com, annotations: {cert-manager.io/inject-ca-from: a/b}}\n\
+                     spec: {service: {namespace: a, name: b}, group: example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1}\n";
     let text = std::fs::read_to_string(&base).expect("the base is there");
     std::fs::write(&base, text + extension).expect("the base can be written");
     let system = system.to_str().expect("a temporary path is text");
@@ -22,7 +22,7 @@ pub fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts(
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     for expected in [
         "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
-        "omitted because they have no effect on this cluster: 1 APIService",
+        "omitted because nothing on this cluster serves them: 1 APIService",
     ] {
         assert!(ended.stderr.contains(expected), "{expected:?} is not in stderr:\n{}", ended.stderr);
     }

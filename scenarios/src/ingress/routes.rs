@@ -39,7 +39,7 @@ impl Scenario for IngressRoutes {
     fn info(&self) -> Info {
         Info {
             name: "ingress.routes",
-            summary: "every route of every Ingress is requested through a proxy in its controller's place: a pod answers",
+            summary: "every route of every Ingress is requested through its controller, or a proxy in its place: a pod answers",
             needs: &[],
             cluster: ClusterNeed::Shared,
             deadline: HumanDuration::from_secs(600),

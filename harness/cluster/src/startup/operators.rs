@@ -2,7 +2,6 @@
 
 use crate::access::Access;
 use crate::apply::{self, name_of};
-use crate::progress::Progress;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::{Manifest, custom};
@@ -57,9 +56,8 @@ impl Operators<'_> {
     ///
     /// # Errors
     /// An API request failed.
-    pub async fn await_created(&self, begun: Instant, progress: &dyn Progress) -> Result<Created, Error> {
+    pub async fn await_created(&self, begun: Instant) -> Result<Created, Error> {
         let (mut count, mut since, started) = (0, Instant::now(), Instant::now());
-        progress.note("waiting for operators to create the objects of custom resources");
         loop {
             let created = self.created().await?;
             if created.len() != count {

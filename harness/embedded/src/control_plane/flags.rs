@@ -18,7 +18,7 @@ fn flags(text: &str) -> Vec<String> {
 /// Its data ends with the cluster, so it is never synced. Alone it wins its election at once.
 pub(super) fn etcd() -> Vec<String> {
     flags(&format!(
-        "data-dir=etcd unsafe-no-fsync heartbeat-interval=10 election-timeout=50 logger=zap log-level=warn
+        "data-dir=etcd unsafe-no-fsync heartbeat-interval=50 election-timeout=250 logger=zap log-level=warn
         listen-client-urls=unix://{ETCD_SOCKET} advertise-client-urls=unix://{ETCD_SOCKET} enable-grpc-gateway=false
         listen-peer-urls=unix://peer:0 initial-advertise-peer-urls=unix://peer:0 initial-cluster=default=unix://peer:0"
     ))

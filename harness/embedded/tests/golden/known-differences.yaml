@@ -7,3 +7,11 @@
     its end is seen with the first one's grace period.
   races:
     - "step 13 (exit code 5 is seen before the object goes): /events/1: not seen in order"
+- file: pod-crashloop
+  reason: A node sends only the latest of the states that a container had while its previous report was under way.
+  races:
+    - "step 2 (container states): /events/"
+- file: pod-exec
+  reason: The message of a failed command does not repeat the command, as that of containerd does. Clients read the cause.
+  at:
+    - "step 6 (protocol v4): /error/message"

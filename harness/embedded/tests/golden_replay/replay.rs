@@ -22,11 +22,6 @@ const POLL: Duration = Duration::from_millis(100);
 const NAMESPACE_READY: Duration = Duration::from_secs(60);
 const KEPT_HEADERS: [&str; 4] = ["Warning", "Retry-After", "Location", "Allow"];
 
-/// Whether a file changes nodes, so that nothing else may run.
-pub fn is_exclusive(file: &Path) -> Result<bool, Failed> {
-    Ok(read(file)?["exclusive"] == true)
-}
-
 fn read(file: &Path) -> Result<Value, Failed> {
     let text = std::fs::read_to_string(file)?;
     serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()).into())

@@ -2,8 +2,8 @@
 
 pub mod apt;
 pub mod conda;
-pub mod makers;
 pub mod pypi;
+pub mod upstream;
 
 use crate::Release;
 use async_trait::async_trait;

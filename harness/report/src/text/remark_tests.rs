@@ -77,7 +77,7 @@ fn remarks_about_options_and_manifests_are_one_sentence_each() {
 #[test]
 fn remarks_about_the_cluster_are_one_sentence_each() {
     for (given, expected) in [
-        (Remark::Omitted { kinds: kinds() }, "omitted because they have no effect on this cluster: 2 A, 1 B"),
+        (Remark::Omitted { kinds: kinds() }, "omitted because nothing on this cluster serves them: 2 A, 1 B"),
         (Remark::ApiWarning { warning: "old".into(), objects: two() }, "API warning: old (a, b)"),
         (
             Remark::ApiWarning { warning: "old".into(), objects: [two(), two()].concat() },

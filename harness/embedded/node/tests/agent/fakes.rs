@@ -59,9 +59,9 @@ impl FakeRuntime {
     }
 }
 
-/// The container's name: ids are `<uid>-<name>-<run>`, and uids have 36 characters.
+/// The container's name: ids are `<uid>-<name>-<run>`.
 fn name_and_run(id: &str) -> &str {
-    &id[37..]
+    &id["uid-00000000-".len()..]
 }
 
 fn exit(code: i32, signal: Option<i32>) -> Exit {

@@ -188,7 +188,7 @@ async fn attaching_to_an_exited_container_fails() {
         });
         let pod = node.pod(|pod| ["Running", "Succeeded"].contains(&phase(pod))).await;
         let attached = node.agent.attach(&pod, ExecOptions::default()).await;
-        let ended = "Internal error occurred: unable to upgrade connection: container c not found in pod p_ns";
+        let ended = "unable to upgrade connection: container c not found in pod p_ns";
         let expected = if is_attachable { None } else { Some(ended) };
         assert_eq!(attached.err().map(|status| status.message).as_deref(), expected, "{word}, stdin: {stdin}");
     }

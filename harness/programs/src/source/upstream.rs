@@ -1,4 +1,4 @@
-//! The releases of a program's own makers, each checked against the checksum that they publish beside it.
+//! The releases of a program's upstream project, each checked against the checksum that is published beside it.
 
 use super::Source;
 use crate::Release;
@@ -20,7 +20,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A `.tar.gz` with all programs of a release, or one file for each program in their order.
-pub struct Makers {
+pub struct Upstream {
     downloads: Vec<Download>,
     /// The value of [`VARIABLE`].
     mirror: Option<String>,
@@ -32,7 +32,7 @@ pub struct Download {
     pub checksums: String,
 }
 
-impl Makers {
+impl Upstream {
     pub fn of(downloads: impl IntoIterator<Item = Download>) -> Box<Self> {
         let mirror = std::env::var(VARIABLE).ok().filter(|value| !value.is_empty());
         Box::new(Self { downloads: downloads.into_iter().collect(), mirror })
@@ -68,9 +68,9 @@ impl Makers {
 }
 
 #[async_trait]
-impl Source for Makers {
+impl Source for Upstream {
     fn name(&self) -> String {
-        "its makers".to_owned()
+        "upstream".to_owned()
     }
 
     fn unavailable(&self) -> Option<String> {
@@ -131,8 +131,8 @@ pub(crate) mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// The makers' release of `file` on a mirror on loopback, which publishes the checksum of `signed`. Counts downloads.
-    pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Makers>, Arc<AtomicUsize>) {
+    /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`. Counts downloads.
+    pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
         let sum: String = Sha256::digest(signed).iter().map(|byte| format!("{byte:02x}")).collect();
         let (sums, downloads) = (format!("{sum}  {file}\n"), Arc::new(AtomicUsize::new(0)));
         let count = downloads.clone();
@@ -141,13 +141,13 @@ pub(crate) mod tests {
             content
         };
         let router = axum::Router::new()
-            .route(&format!("/makers.example/{file}"), axum::routing::get(download))
-            .route("/makers.example/SUMS", axum::routing::get(async move || sums));
+            .route(&format!("/upstream.example/{file}"), axum::routing::get(download))
+            .route("/upstream.example/SUMS", axum::routing::get(async move || sums));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mirror = Some(format!("http://{}/", listener.local_addr().unwrap()));
         tokio::spawn(async { axum::serve(listener, router).await });
-        let [url, checksums] = [file, "SUMS"].map(|name| format!("https://makers.example/{name}"));
-        (Box::new(Makers { downloads: vec![Download { url, checksums }], mirror }), downloads)
+        let [url, checksums] = [file, "SUMS"].map(|name| format!("https://upstream.example/{name}"));
+        (Box::new(Upstream { downloads: vec![Download { url, checksums }], mirror }), downloads)
     }
 
     #[test]
