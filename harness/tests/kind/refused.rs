@@ -47,7 +47,7 @@ pub fn missing_images_are_listed_before_anything_is_started() {
 pub fn invalid_options_are_reported_before_anything_is_started() {
     let machine = Machine::new(NOWHERE);
     for (more, message) in [
-        (&["--kubernetes", "1.12"][..], "no node image of Kubernetes 1.12 is known"),
+        (&["--kubernetes", "1.12"][..], "Kubernetes 1.12 is too old"),
         (&["--kubernetes", "1.35", "--node-image", "mine:1"], "cannot be used with"),
         (&["--node-image", ""], "a value is required for '--node-image <IMAGE>'"),
         (&["--kind-config", "no-such"], "cannot read the configuration of the cluster no-such"),
