@@ -18,7 +18,7 @@ inputs:
     description: The cluster provider, kind or embedded (which needs root)
     default: kind
   kubernetes:
-    description: The version of Kubernetes on kind clusters, for example 1.36
+    description: The version of Kubernetes, for example 1.34
     default: ""
   kind-config:
     description: A kind configuration, bundled or a file

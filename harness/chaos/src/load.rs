@@ -7,6 +7,7 @@ use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::startup::Workload;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::error::WithContext;
 use gauntlet_core::{Capability, Error, Observed, Proof};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscaler, MetricStatus};
@@ -106,6 +107,19 @@ impl LoadPods {
         Self { memory_percent: Some(percent), ..self }
     }
 
+    /// Gives an autoscaler without `spec.behavior` the documented default one. Without it, the controller applies its
+    /// highest recommendation of the last five minutes even if that adds pods. It would undo the scale-down that ends a
+    /// load, and a later load could not tell at which usage pods are added.
+    async fn set_default_behavior(&self, access: &Access) -> Result<(), Error> {
+        let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
+        let doing = || format!("cannot set the default behavior of {}", self.autoscaler);
+        if api.get(&self.autoscaler).await.with_context(doing)?.spec.behavior.is_none() {
+            let defaults = Patch::Merge(json!({"spec": {"behavior": {"scaleUp": {}}}}));
+            api.patch(&self.autoscaler, &PatchParams::default(), &defaults).await.with_context(doing)?;
+        }
+        Ok(())
+    }
+
     /// The CPU utilization last observed by the autoscaler, in percent.
     async fn seen(&self, access: &Access) -> Result<i32, String> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
@@ -130,6 +144,7 @@ impl Fault for LoadPods {
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
         let Scaled { namespace, labels, .. } = &self.scaled;
         let id = self.scaled.load_id();
+        self.set_default_behavior(fault_context.cluster.access()).await?;
         fault_context.cluster.pod_load()?.load(&id, namespace, labels, self.percent, self.memory_percent).await
     }
 

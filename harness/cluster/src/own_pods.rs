@@ -1,6 +1,7 @@
 //! Creates Gauntlet's own pods within the LimitRanges and ResourceQuotas of their namespaces.
 
 use crate::access::Access;
+use crate::agent_pod::AGENT_LABEL;
 use crate::apply::{self, NotApplied, Refusal};
 use crate::limit_range;
 use crate::poll::poll_until;
@@ -64,6 +65,9 @@ async fn attempt(
             pending.lock().unwrap_or_else(PoisonError::into_inner).retain(is_refused);
             Err(refusals.first().map(|refusal| refusal.message.clone()).unwrap_or_default())
         }
+        Err(error @ NotApplied::Refused { .. }) => Ok(Err(Error::from(error).hint(format!(
+            "if an admission policy or webhook refuses them, exempt pods with the label {AGENT_LABEL}"
+        )))),
         Err(error) => Ok(Err(error.into())),
     }
 }

@@ -10,8 +10,9 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::lint::Refusals;
 use gauntlet_core::manifests::is_of_kubernetes;
 use kube::discovery::{Discovery, Scope};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 /// Supplies API servers that validate objects.
 #[async_trait]
@@ -47,7 +48,7 @@ pub async fn refusals(access: &Access, objects: &[Value]) -> Refusals {
     let stage = |object: &Value| FIRST.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
     let (mut refused, mut kinds) = (Vec::new(), discover(access).await?);
     for current in [Some(0), Some(1), None] {
-        // Services claim ports and addresses, so the same one must be refused each time.
+        // Services claim node ports, so the same one must be refused each time.
         let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
         let (services, others): (Vec<_>, Vec<_>) = due.partition(|(_, object)| object["kind"] == "Service");
         for (objects, at_once) in [(services, 1), (others, AT_ONCE)] {
@@ -82,7 +83,28 @@ fn assumed(objects: &[Value]) -> Vec<Value> {
     let class = |name| json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"});
     let has_classes = objects.iter().any(|object| object["kind"] == "RuntimeClass");
     let classes = named("/spec/runtimeClassName").into_iter().filter(|_| !has_classes).map(class);
-    named("/metadata/namespace").into_iter().map(namespace).chain(classes).collect()
+    let is_defined =
+        |name: &&str| objects.iter().any(|it| it["kind"] == "Namespace" && it["metadata"]["name"] == *name);
+    named("/metadata/namespace").into_iter().filter(|name| !is_defined(name)).map(namespace).chain(classes).collect()
+}
+
+/// A Service without what is valid or not depending on a cluster's address ranges.
+fn for_any_network(service: &Value) -> Value {
+    let mut service = service.clone();
+    let Some(spec) = service.get_mut("spec").and_then(Value::as_object_mut) else { return service };
+    let names = |spec: &Map<String, Value>, key: &str, is_it: fn(&str) -> bool| {
+        let values = spec.get(key).map(|it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice));
+        values.unwrap_or_default().iter().filter_map(Value::as_str).any(is_it)
+    };
+    for key in ["clusterIP", "clusterIPs"] {
+        if names(spec, key, |address| address.parse::<IpAddr>().is_ok()) {
+            spec.remove(key);
+        }
+    }
+    if names(spec, "ipFamilies", |it| it == "IPv6") || names(spec, "ipFamilyPolicy", |it| it == "RequireDualStack") {
+        spec.retain(|key, _| !key.starts_with("ipFamil"));
+    }
+    service
 }
 
 /// The server's reason for refusing an object.
@@ -102,6 +124,7 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Op
     if kind == "CustomResourceDefinition" {
         return define(access, &url, object).await;
     }
+    let object = if (version, kind) == ("v1", "Service") { &for_any_network(object) } else { object };
     match send(access, http::Method::POST, &url, object, TRIED.contains(&kind)).await? {
         // Pod Security Admission validates and enforces the labels of the built-in namespaces too.
         Some((409, _)) if kind == "Namespace" => {
@@ -144,5 +167,29 @@ async fn send(
             Ok(Some((status.code, status.message)))
         }
         Err(error) => Err(Error::harness(error_message(&error)).doing(doing())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_namespace_of_the_manifests_is_not_replaced_by_an_assumed_one() {
+        let pod = |namespace| json!({"kind": "Pod", "metadata": {"namespace": namespace}});
+        let assumed = assumed(&[json!({"kind": "Namespace", "metadata": {"name": "own"}}), pod("own"), pod("other")]);
+        assert_eq!(assumed.iter().map(|it| &it["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
+    }
+
+    #[test]
+    fn only_what_depends_on_address_ranges_is_taken_from_a_service() {
+        for (spec, is_kept) in [
+            (json!({"clusterIP": "172.20.0.11", "clusterIPs": ["172.20.0.11"]}), false),
+            (json!({"ipFamilyPolicy": "RequireDualStack", "ipFamilies": ["IPv4", "IPv6"]}), false),
+            (json!({"clusterIP": "None", "ipFamilyPolicy": "Both"}), true),
+            (json!({"clusterIP": "172.20.0"}), true),
+        ] {
+            assert_eq!(for_any_network(&json!({"spec": spec}))["spec"], if is_kept { spec } else { json!({}) });
+        }
     }
 }

@@ -46,6 +46,8 @@ pub enum Remark {
     NotEnforced { settings: BTreeMap<String, Vec<String>> },
     /// Workloads that operators have created, as `Kind namespace/name`. They are judged like the others.
     CreatedByOperators { workloads: Vec<String> },
+    /// Custom resources for which no operator has created anything, by kind and name.
+    NothingCreated { resources: Vec<String> },
     /// Workloads whose pods are on other nodes than in the run that is repeated, each with its nodes then and now.
     PlacementDiffers { scenario: String, workloads: BTreeMap<String, [Vec<String>; 2]> },
     /// Scheduling constraints that were removed because no node satisfies them.

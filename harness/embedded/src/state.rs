@@ -51,6 +51,8 @@ pub struct OutsideHost {
 pub struct ClusterState {
     pub id: String,
     pub status: ClusterStatus,
+    /// The log of its server.
+    pub log: PathBuf,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,13 +134,13 @@ fn state_of(state_dir: &Path, id: String, locks: &str) -> ClusterState {
     let paths = Paths::new(state_dir, &id);
     let lock = fs::metadata(paths.lock());
     if lock.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
-        return ClusterState { id, status: ClusterStatus::Hidden };
+        return ClusterState { id, log: paths.log(), status: ClusterStatus::Hidden };
     }
     if !lock.is_ok_and(|file| is_locked(file.ino(), locks)) {
-        return ClusterState { id, status: ClusterStatus::Dead };
+        return ClusterState { id, log: paths.log(), status: ClusterStatus::Dead };
     }
     let info = fs::read(paths.info()).ok().and_then(|text| serde_json::from_slice(&text).ok());
-    ClusterState { id, status: ClusterStatus::Running(info) }
+    ClusterState { id, log: paths.log(), status: ClusterStatus::Running(info) }
 }
 
 /// Looks a file up in the text of `/proc/locks`. Trying the lock could make a concurrent launch fail.

@@ -50,9 +50,10 @@ fn supervise() -> Result<()> {
         Ok(()) => isolate(&mut config, &paths).and_then(|program| run(&config, &paths, &program)),
         Err(error) => Err(error),
     };
-    // The log is deleted with the directory; its last lines have been read by now.
+    // The last lines of the log have been read by now.
     let mut left = sweep::sweep(&paths);
-    left.extend(sweep::remove_directory(&paths));
+    let is_unattended = config.detached && ended.is_err() && paths.info().exists();
+    left.extend(if is_unattended { keep_only_log(&paths) } else { sweep::remove_directory(&paths) });
     match (ended, left.is_empty()) {
         (ended, true) => ended,
         (Ok(()), false) => Err(Error::Leftovers { id: config.id, what: left }),
@@ -61,6 +62,11 @@ fn supervise() -> Result<()> {
             Err(Error::Leftovers { id: config.id, what: left })
         }
     }
+}
+
+/// No launcher learns why a detached cluster has failed, so it is listed as dead, with its log, until it is cleaned.
+fn keep_only_log(paths: &Paths) -> Vec<String> {
+    sweep::remove_all_but(paths, &[paths.lock(), paths.log()])
 }
 
 /// Removes what a cluster of the same name left when it died: it must not meet its successor.

@@ -46,12 +46,17 @@ pub(crate) fn remove_directory(paths: &Paths) -> Vec<String> {
 
 /// Removes what is in a cluster's directory but for its lock, under the same condition.
 pub(crate) fn empty_directory(paths: &Paths) -> Vec<String> {
+    remove_all_but(paths, &[paths.lock()])
+}
+
+/// Removes the other entries of the cluster's directory; returns what could not be removed.
+pub(crate) fn remove_all_but(paths: &Paths, kept: &[PathBuf]) -> Vec<String> {
     let directory = paths.directory();
     if let Some(mounted) = mounts_below(&own_mounts(), directory).first() {
         return vec![format!("{} is still mounted, so {} was not removed", mounted.display(), directory.display())];
     }
     let entries = fs::read_dir(directory).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path()));
-    let others = entries.filter(|path| *path != paths.lock());
+    let others = entries.filter(|path| !kept.contains(path));
     let remove = |path: &Path| {
         if path.is_dir() && !path.is_symlink() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
     };

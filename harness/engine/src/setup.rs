@@ -446,6 +446,10 @@ impl Deployer<'_> {
         if let workloads @ [_, ..] = &names.collect::<Vec<_>>()[..] {
             self.emitter.emit(Event::Remark { remark: Remark::CreatedByOperators { workloads: workloads.to_vec() } });
         }
+        let resources: Vec<String> = release.unserved.iter().map(|(resource, _)| resource.clone()).collect();
+        if !resources.is_empty() {
+            self.emitter.emit(Event::Remark { remark: Remark::NothingCreated { resources } });
+        }
         Ok(if self.is_upgraded { Release { deployed: self.release.deployed.clone(), ..release } } else { release })
     }
 

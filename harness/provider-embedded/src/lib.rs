@@ -38,7 +38,7 @@ use room::Amounts;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -315,13 +315,16 @@ impl Embedded {
     /// The state directory cannot be read.
     pub fn list(&self) -> Result<Vec<Listed>, Error> {
         let clusters = gauntlet_embedded::list(&self.state_dir).map_err(convert_error)?;
-        let state = |status: ClusterStatus| match status {
+        let state = |status: ClusterStatus, log: &Path| match status {
             ClusterStatus::Running(Some(info)) => format!("running  KUBECONFIG={}", info.kubeconfig.display()),
             ClusterStatus::Running(None) => "starting".to_owned(),
             ClusterStatus::Hidden => "unknown  it belongs to another user".to_owned(),
-            ClusterStatus::Dead => "dead     remove what is left with `gauntlet clean`".to_owned(),
+            ClusterStatus::Dead => format!("dead     see {}; remove it with `gauntlet cluster down`", log.display()),
         };
-        Ok(clusters.into_iter().map(|cluster| Listed { id: cluster.id, state: state(cluster.status) }).collect())
+        Ok(clusters
+            .into_iter()
+            .map(|cluster| Listed { id: cluster.id, state: state(cluster.status, &cluster.log) })
+            .collect())
     }
 
     /// Removes what dead clusters left behind, continuing after errors. Returns their ids and the errors.

@@ -121,6 +121,15 @@ fn spent(what: &str, ms: u64) -> String {
     format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
 }
 
+/// At most [`REASONS`] lines. If they quote a log, its end stays, since that has the cause.
+fn first_reasons(mut lines: Vec<String>) -> Vec<String> {
+    let Some(more) = lines.len().checked_sub(REASONS).filter(|more| *more > 0) else { return lines };
+    let log = lines.iter().take(2).position(|line| line.ends_with("its last log lines:"));
+    let (from, word) = log.map_or((REASONS, "and"), |at| (at + 1, "after"));
+    lines.splice(from..from + more, [format!("{word} {} on the page", plural(more, "more line"))]);
+    lines
+}
+
 fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, colour): (usize, bool)) {
     let took = HumanDuration(Duration::from_millis(outcome.took_ms)).to_string();
     let name = printable(&outcome.scenario);
@@ -132,11 +141,8 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, co
     let _ = writeln!(text, "{}", (start(&word) + &printable(&metrics)).trim_end());
     let reasons = outcome.reasons(run).into_iter().chain(outcome.acceptances(run)).chain(outcome.unconfirmed());
     let reasons: Vec<String> = reasons.flat_map(|reason| lines(&reason)).flat_map(|line| wrapped(&line, 6)).collect();
-    for reason in reasons.iter().take(REASONS) {
+    for reason in first_reasons(reasons) {
         let _ = writeln!(text, "      {reason}");
-    }
-    if reasons.len() > REASONS {
-        let _ = writeln!(text, "      and {} on the page", plural(reasons.len() - REASONS, "more line"));
     }
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         if let Some(folder) = &outcome.diagnostics {
@@ -394,5 +400,12 @@ mod tests {
             of(names::LONGEST_UNAVAILABILITY, "web", 46.0),
         ];
         assert_eq!(metrics(&outcome, 40), "longest unavailability (web) 46 s");
+    }
+    #[test]
+    fn long_reasons_keep_their_beginning_or_the_end_of_their_log() {
+        for (first, last) in [("failed", "and 3 more lines on the page"), ("etcd died; its last log lines:", "12")] {
+            let lines = first_reasons([first.to_owned()].into_iter().chain((1..=12).map(|n| n.to_string())).collect());
+            assert_eq!((lines.len(), &*lines[0], &*lines[REASONS]), (REASONS + 1, first, last));
+        }
     }
 }

@@ -70,7 +70,7 @@ pub fn a_resource_for_which_nothing_is_created_is_named_and_inconclusive() {
     let files = [("operator.yaml", &*format!("{DEFINITION}---{PAUSE}")), ("app.yaml", &queue(3))];
     let ended =
         with_files(&files, &["run", "operator.yaml", "app.yaml", "--smoke", "--skip", "manifests", "--nodes", "1"]);
-    assert_says(&ended, 3, &["nothing was created for Queue"]);
+    assert_says(&ended, 3, &["nothing was created for Queue", "not tested, since nothing was created for them: Queue"]);
 }
 
 pub fn a_release_is_qualified_on_each_version_in_one_report() {

@@ -38,7 +38,7 @@ impl Source for Conda {
         let scratch = tempfile::tempdir_in(folder).with_context(|| format!("cannot write in {}", folder.display()))?;
         let prefix = scratch.path().join("prefix");
         let mut command = tokio::process::Command::new(client().unwrap_or_default());
-        command.args(["create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel", "conda-forge"]);
+        command.args(["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge"]);
         run(command.arg("--prefix").arg(&prefix).arg(&self.specification)).await?;
         release.programs.iter().try_for_each(|program| take(&prefix.join("bin").join(program), folder))
     }

@@ -38,8 +38,9 @@ async fn run(command: &mut Command) -> Result<(), Error> {
     if output.status.success() {
         return Ok(());
     }
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    Err(Error::harness(format!("{program} failed: {}", last_lines(&stderr, 3).join(" "))))
+    let printed = if output.stderr.trim_ascii().is_empty() { output.stdout } else { output.stderr };
+    let printed = String::from_utf8_lossy(&printed);
+    Err(Error::harness(format!("{program} failed: {}", last_lines(&printed, 3).join(" "))))
 }
 
 fn last_lines(text: &str, count: usize) -> Vec<&str> {

@@ -41,6 +41,9 @@ pub fn remark(remark: &Remark) -> String {
             let settings = settings.iter().map(|(setting, objects)| format!("{setting} ({})", objects.join(", ")));
             format!("this cluster ignores {}", settings.collect::<Vec<_>>().join("; "))
         }
+        Remark::NothingCreated { resources } => {
+            format!("not tested, since nothing was created for them: {}", resources.join(", "))
+        }
         Remark::CreatedByOperators { workloads } => {
             format!("created by operators, and judged too: {}", workloads.join(", "))
         }

@@ -67,7 +67,6 @@ impl PodLoad for PodMetrics {
         cpu: u32,
         memory: Option<u32>,
     ) -> Result<(), Error> {
-        set_default_behavior(&self.publisher.access, namespace).await?;
         let load = Load { namespace: namespace.to_owned(), labels: labels.clone(), cpu, memory };
         self.publisher.loads.lock().await.insert(id.to_owned(), load);
         self.publisher.publish().await
@@ -77,21 +76,6 @@ impl PodLoad for PodMetrics {
         self.publisher.loads.lock().await.remove(id);
         self.publisher.publish().await
     }
-}
-
-/// Gives the namespace's autoscalers that have no `spec.behavior` the documented default one. Without it, the controller
-/// applies its highest recommendation of the last five minutes even if that adds pods. It would undo the scale-down that
-/// ends a load, and a later load could not tell at which usage pods are added.
-async fn set_default_behavior(access: &Access, namespace: &str) -> Result<(), Error> {
-    let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), namespace);
-    let doing = || format!("cannot set the default behavior of autoscalers in {namespace}");
-    let defaults = Patch::Merge(json!({"spec": {"behavior": {"scaleUp": {}}}}));
-    for autoscaler in api.list(&ListParams::default()).await.with_context(doing)? {
-        if autoscaler.spec.behavior.is_none() {
-            api.patch(&autoscaler.name_any(), &PatchParams::default(), &defaults).await.with_context(doing)?;
-        }
-    }
-    Ok(())
 }
 
 async fn keep_publishing(publisher: Arc<Publisher>) {

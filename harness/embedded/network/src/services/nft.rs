@@ -88,6 +88,7 @@ fn hooks() -> String {
 \t}}
 \tchain unserved-output {{
 \t\ttype filter hook output priority 0
+\t\tip daddr @cluster-ips meta l4proto tcp ct state new reject with tcp reset
 \t\tct state new jump unserved
 \t}}
 "

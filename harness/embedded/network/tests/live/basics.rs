@@ -121,6 +121,9 @@ pub async fn services_lead_to_ready_endpoints_and_refuse_without() {
 
     cluster.set_endpoints("web", &[]);
     eventually(&cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
+    // So is the API server when it calls a webhook.
+    let from_node = tokio::time::timeout(Duration::from_secs(5), cluster.network.connect(web)).await;
+    assert!(from_node.is_ok_and(|connected| connected.is_err()));
     cluster.stop().await;
 }
 

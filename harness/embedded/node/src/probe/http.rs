@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use super::check::{Address, Dialer, Outcome, ProbeFuture, within};
 use super::tls;
 
-const AGENT: &str = "kube-probe/1.36";
+const AGENT: &str = "kube-probe/1.34";
 
 pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
     Box::pin(async move {
