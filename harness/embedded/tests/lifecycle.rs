@@ -47,6 +47,10 @@ fn trials() -> Vec<Trial> {
         trial("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing),
         trial("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after),
         trial("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster),
+        trial(
+            "a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned",
+            a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned,
+        ),
         trial("a_program_that_does_not_start_is_quoted", a_program_that_does_not_start_is_quoted),
         trial("a_server_without_supervisor_ends", a_server_without_supervisor_ends),
         trial("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left),
@@ -216,14 +220,34 @@ async fn the_death_of_a_program_ends_the_cluster() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
-    let name = |pid: &i32| std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-    let scheduler = Host::look(&sandbox).processes.into_iter().find(|pid| name(pid).starts_with("kube-scheduler"));
-    send(SIGKILL, scheduler.ok_or("no scheduler runs")?)?;
+    kill_scheduler(&sandbox)?;
     match cluster.ended().await {
         Err(Error::Died { what, last_words, .. }) if what == "kube-scheduler" && !last_words.is_empty() => {}
         other => return Err(format!("the death was reported as {other:?}").into()),
     }
     Host::look(&sandbox).same_as(&before)
+}
+
+fn kill_scheduler(sandbox: &Sandbox) -> Outcome {
+    let name = |pid: &i32| std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+    let scheduler = Host::look(sandbox).processes.into_iter().find(|pid| name(pid).starts_with("kube-scheduler"));
+    send(SIGKILL, scheduler.ok_or("no scheduler runs")?)
+}
+
+async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Outcome {
+    let sandbox = Sandbox::new()?;
+    let before = Host::look(&sandbox);
+    drop(launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?);
+    kill_scheduler(&sandbox)?;
+    eventually("it is listed as dead, with the cause", || match &list(&sandbox.state_dir())?[..] {
+        [it] if it.status == ClusterStatus::Dead && std::fs::read_to_string(&it.log)?.contains("kube-scheduler") => {
+            Ok(())
+        }
+        listed => Err(format!("{listed:?}").into()),
+    })
+    .await?;
+    clean_dead(&sandbox.state_dir());
+    eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
 async fn a_program_that_does_not_start_is_quoted() -> Outcome {
