@@ -88,7 +88,7 @@ mod tests {
             (json!({"env": [{"valueFrom": {"secretKeyRef": {"name": "a", "key": "k"}}}]}), SECRETS),
         ] {
             for list in ["initContainers", "containers", "ephemeralContainers"] {
-                assert_eq!(of(json!({list: [container]})), [(expected.clone(), "a".to_owned())], "{container}");
+                assert_eq!(of(json!({list: [container]})), [(expected, "a".to_owned())], "{container}");
             }
         }
         assert!(of(json!({"containers": [{"env": [{"name": "A", "value": "b"}]}]})).is_empty());
