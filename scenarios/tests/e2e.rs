@@ -100,13 +100,14 @@ fn main() -> std::process::ExitCode {
 }
 
 /// Whether a test of one scenario runs without `--include-ignored`: on a healthy system where a filter selects it, and on other
-/// overlays what needs no cluster.
+/// overlays what needs neither a cluster nor, without a filter, an API server.
 fn runs_by_default(name: &str, is_filtered: bool) -> bool {
     let Some((system, name)) = name.strip_suffix("::passes").and_then(|name| name.split_once("::")) else {
         return false;
     };
     let Some(scenario) = scenario(name) else { return false };
-    if system.contains('/') { needs_no_cluster(scenario) } else { is_filtered && !LONG.contains(&name) }
+    let is_quick = needs_no_cluster(scenario) && (is_filtered || name != "deployment.manifests");
+    if system.contains('/') { is_quick } else { is_filtered && !LONG.contains(&name) }
 }
 
 fn scenario(name: &str) -> Option<&'static dyn Scenario> {

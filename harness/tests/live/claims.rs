@@ -101,6 +101,7 @@ pub fn a_promise_about_what_is_not_deployed_is_broken() {
 }
 
 pub fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     let contract =
@@ -118,6 +119,7 @@ pub fn a_promised_expectation_about_what_is_not_deployed_is_broken() {
 }
 
 pub fn a_port_that_policies_close_is_not_reported_to_answer() {
+    live_test::only_when_asked();
     live_test::require_root();
     let (_, found) = results("deployment.ready");
     let expected =

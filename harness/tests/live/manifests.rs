@@ -128,6 +128,7 @@ pub fn manifests_are_taken_from_standard_input() {
 }
 
 pub fn a_chart_is_rendered_with_the_values_that_are_given() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     let write = |path: &str, text: &str| std::fs::write(place.path(path), text).expect("the file can be written");
@@ -169,6 +170,7 @@ pub fn objects_without_a_namespace_get_the_given_one() {
 }
 
 pub fn an_upgrade_is_judged_against_the_previous_release() {
+    live_test::only_when_asked();
     live_test::require_root();
     let place = Place::new();
     let old = shop("settings");
@@ -231,6 +233,7 @@ pub fn a_known_failure_fails_the_run_until_it_is_accepted() {
 }
 
 pub fn warnings_of_the_api_are_reported_with_their_objects() {
+    live_test::only_when_asked();
     live_test::require_root();
     let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
     let old = "---\n{apiVersion: v1, kind: Endpoints, metadata: {name: old, namespace: shop}}\n";

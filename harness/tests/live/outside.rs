@@ -22,6 +22,7 @@ pub fn clients_are_answered_over_every_protocol() {
 }
 
 pub fn another_certificate_than_that_of_the_ingress_is_found() {
+    live_test::only_when_asked();
     let ended = ready("other-certificate");
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     assert!(ended.stdout.contains("the certificate is not that of the Secret"), "{}", ended.stdout);

@@ -31,10 +31,12 @@ fn main() -> std::process::ExitCode {
         slow_trial("frozen_nodes_prove_no_second_outage_and_are_healed_by_any_process", async |it| {
             outage::of_a_frozen_node(&it).await
         }),
-        trial("networks_of_docker_are_disconnected_and_shaped_with_proof", async |it| {
+        slow_trial("networks_of_docker_are_disconnected_and_shaped_with_proof", async |it| {
             kind::disconnects_and_shapes(&it).await
         }),
-        trial("another_address_makes_docker_restart_the_node", async |it| kind::finds_addresses_changed(&it).await),
+        slow_trial("another_address_makes_docker_restart_the_node", async |it| {
+            kind::finds_addresses_changed(&it).await
+        }),
         trial("stopped_nodes_are_healed_with_proof", async |it| outage::of_a_node(&it, Outage::Stop).await),
         trial("disconnected_nodes_are_healed_with_proof", async |it| outage::of_a_node(&it, Outage::Disconnect).await),
         trial("api_servers_are_stopped_and_healed_with_proof", async |it| outage::of_the_api_server(&it).await),

@@ -8,9 +8,13 @@
   races:
     - "step 13 (exit code 5 is seen before the object goes): /events/1: not seen in order"
 - file: pod-crashloop
-  reason: A node sends only the latest of the states that a container had while its previous report was under way.
+  reason: On a busy machine a node skips a state that has waited for a second.
   races:
     - "step 2 (container states): /events/"
+- file: pod-completion
+  reason: On a busy machine a node skips a state that has waited for a second.
+  races:
+    - "step 2 (phases): /events/"
 - file: pod-exec
   reason: The message of a failed command does not repeat the command, as that of containerd does. Clients read the cause.
   at:

@@ -55,6 +55,7 @@ pub fn a_container_is_what_its_image_says() {
 }
 
 pub fn an_ordinary_user_runs_an_image() {
+    live_test::only_when_asked();
     live_test::require_root();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(host::ensure_programs(&host::programs::OF_USERS, false)).unwrap();

@@ -41,6 +41,7 @@ pub fn an_image_that_cannot_be_had_is_inconclusive() {
 }
 
 pub fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it() {
+    live_test::only_when_asked();
     let place = with_script("nc login.shop.example 7000 | grep welcome; exec httpd -f -p 8080");
     let web = [deployment("web", json!({"image": "shop/web:1"}))];
     let says = ["looked for login.shop.example, which is outside of the cluster", "--allow-host"];

@@ -1,5 +1,5 @@
 //! Writes a pod's status, and at last deletes its object. This has a task of its own, as in a kubelet, so that a slow
-//! or absent API server delays no container. Of states that follow each other quickly only the last is written.
+//! or absent API server delays no container. A state that has waited for a second is skipped if there is a newer one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,8 @@ use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::{Result, Status};
 use serde_json::Value;
-use tokio::sync::watch;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use super::context::Node;
 use super::slot::Slot;
@@ -17,39 +18,59 @@ use super::status::{self, PodFacts};
 /// The pause after a failed request.
 const RETRY: Duration = Duration::from_secs(1);
 
+/// How long a state may wait for its turn. A kubelet looks at its containers once a second.
+const STALE_AFTER: Duration = Duration::from_secs(1);
+
 /// Reports one pod. What is pending when it is dropped is still written, unless the node loses power.
 pub(super) struct Reporter {
-    wanted: watch::Sender<Wanted>,
+    changes: mpsc::UnboundedSender<(Instant, Wanted)>,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 struct Wanted {
     state: Option<(Vec<Slot>, PodFacts)>,
     is_deleted: bool,
 }
 
+impl Wanted {
+    fn followed_by(self, next: Self) -> Self {
+        Self { state: next.state.or(self.state), is_deleted: self.is_deleted || next.is_deleted }
+    }
+}
+
 impl Reporter {
     pub fn start(node: Arc<Node>, pod: Object) -> Self {
-        let (wanted, changes) = watch::channel(Wanted::default());
-        tokio::spawn(async move { node.power.drive_connected(run(&node, pod, changes)).await });
-        Self { wanted }
+        let (changes, pending) = mpsc::unbounded_channel();
+        tokio::spawn(async move { node.power.drive_connected(run(&node, pod, pending)).await });
+        Self { changes }
     }
 
     pub fn report(&self, slots: Vec<Slot>, facts: PodFacts) {
-        self.wanted.send_modify(|wanted| wanted.state = Some((slots, facts)));
+        self.send(Wanted { state: Some((slots, facts)), is_deleted: false });
     }
 
     /// Deletes the object, after its last status is written.
     pub fn delete(&self) {
-        self.wanted.send_modify(|wanted| wanted.is_deleted = true);
+        self.send(Wanted { state: None, is_deleted: true });
+    }
+
+    fn send(&self, change: Wanted) {
+        // The task has ended if the object is gone.
+        let _ = self.changes.send((Instant::now(), change));
     }
 }
 
-async fn run(node: &Node, mut pod: Object, mut changes: watch::Receiver<Wanted>) {
-    while changes.changed().await.is_ok() {
+async fn run(node: &Node, mut pod: Object, mut pending: mpsc::UnboundedReceiver<(Instant, Wanted)>) {
+    let mut wanted = Wanted::default();
+    while let Some((mut since, change)) = pending.recv().await {
+        wanted = wanted.followed_by(change);
         loop {
-            let wanted = changes.borrow_and_update().clone();
-            match write(node, &mut pod, wanted).await {
+            while since.elapsed() >= STALE_AFTER
+                && let Ok((at, change)) = pending.try_recv()
+            {
+                (since, wanted) = (at, wanted.followed_by(change));
+            }
+            match write(node, &mut pod, &wanted).await {
                 Ok(()) => break,
                 Err(status) if status.is_not_found() => return,
                 Err(status) => tracing::warn!("status of pod {}: {status}", object::name(&pod)),
@@ -60,7 +81,7 @@ async fn run(node: &Node, mut pod: Object, mut changes: watch::Receiver<Wanted>)
 }
 
 /// `pod` is the last state that this task has seen, which may be newer than that in the store.
-async fn write(node: &Node, pod: &mut Object, wanted: Wanted) -> Result<()> {
+async fn write(node: &Node, pod: &mut Object, wanted: &Wanted) -> Result<()> {
     let (api, name) = (&node.machine.api, object::name(pod));
     let cached = node.machine.store.get(&PODS, object::namespace(pod), name);
     let cached = cached.filter(|cached| object::uid(cached) == object::uid(pod));
