@@ -5,6 +5,7 @@
 
 mod support;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -112,7 +113,8 @@ impl TestContext {
             let found = node["spec"]["taints"].as_array().cloned().unwrap_or_default();
             let found = found.iter().map(|taint| (text(taint, "/key").to_owned(), text(taint, "/effect").to_owned()));
             let wanted = taints.iter().map(|(key, effect)| (format!("node.kubernetes.io/{key}"), (*effect).to_owned()));
-            (condition(node, "Ready") == status && found.eq(wanted)).then_some(())
+            // Two controllers set them, in any order.
+            (condition(node, "Ready") == status && BTreeSet::from_iter(found) == wanted.collect()).then_some(())
         })
         .await
     }
