@@ -55,9 +55,9 @@ async def start(settings, **_):
 
 
 @kopf.on.validate("v1", "pods", operations=["CREATE"], labels=GUARDED)
-def pinned(spec, **_):
-    if any(container["image"].endswith(":latest") for container in spec["containers"]):
-        raise kopf.AdmissionError("images need a fixed tag")
+def isolated(spec, **_):
+    if spec.get("hostIPC"):
+        raise kopf.AdmissionError("pods must not share the node's IPC namespace")
 
 
 @kopf.on.validate(GROUP, "v1", "boards", operations=["CREATE"])

@@ -56,8 +56,8 @@ fn main() -> std::process::ExitCode {
     let mut arguments = Arguments::from_args();
     let asked_for_all = arguments.include_ignored || arguments.ignored;
     let is_filtered = arguments.filter.is_some();
-    // Short parts of most systems mostly wait, so two more of them run than there are processors.
-    let further = if asked_for_all || is_filtered { 0 } else { 2 };
+    // Short parts of most systems mostly wait, so one more of them runs than there are processors.
+    let further = if asked_for_all || is_filtered { 0 } else { 1 };
     let threads = *arguments.test_threads.get_or_insert_with(|| clusters_at_once(asked_for_all) + further);
     let unable = prepare(|system| asked_for_all || is_filtered || parts::has_short_part(system))
         .err()
