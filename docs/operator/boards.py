@@ -54,13 +54,13 @@ async def start(settings, **_):
     kubernetes.config.load_incluster_config()
 
 
-@kopf.on.validate("v1", "pods", operations=["CREATE"], labels=GUARDED)
+@kopf.on.validate("v1", "pods", operations=["CREATE"], labels=GUARDED, persistent=True)
 def isolated(spec, **_):
     if spec.get("hostIPC"):
         raise kopf.AdmissionError("pods must not share the node's IPC namespace")
 
 
-@kopf.on.validate(GROUP, "v1", "boards", operations=["CREATE"])
+@kopf.on.validate(GROUP, "v1", "boards", operations=["CREATE"], persistent=True)
 def named(name, **_):
     if name.startswith("board-"):
         raise kopf.AdmissionError("names that begin with board- are the operator's")

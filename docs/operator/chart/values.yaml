@@ -4,3 +4,5 @@ replicas: 2
 guardAllPods: false
 # Of the budget that each board gets.
 maxUnavailable: 1
+# Of the operator: Deployment or StatefulSet.
+kind: Deployment
