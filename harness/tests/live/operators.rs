@@ -121,7 +121,7 @@ pub fn what_an_operator_creates_is_drained_and_requested_through_the_deployments
 
 pub fn a_webhook_that_must_admit_its_only_pod_fails_the_drain() {
     let ended = run_example(&["--only", "drain.nodes", "--values", &example("mutants/lone-webhook.yaml")]);
-    assert_says(&ended, 1, &["drain.nodes failed", "failed calling webhook"]);
+    assert_says(&ended, 1, &["drain.nodes failed", "board-operator 0/1 ready"]);
 }
 
 pub fn a_budget_that_an_operator_never_releases_fails_the_drain() {
