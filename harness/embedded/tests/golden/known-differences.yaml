@@ -10,11 +10,11 @@
 - file: pod-crashloop
   reason: On a busy machine a node skips a state that has waited for a second.
   races:
-    - "step 2 (container states): /events/"
+    - "step 2 (container states): /events/6: not seen in order"
 - file: pod-completion
   reason: On a busy machine a node skips a state that has waited for a second.
   races:
-    - "step 2 (phases): /events/"
+    - "step 2 (phases): /events/4: not seen in order"
 - file: pod-exec
   reason: The message of a failed command does not repeat the command, as that of containerd does. Clients read the cause.
   at:
